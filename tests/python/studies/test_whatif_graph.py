@@ -213,8 +213,8 @@ def test_what_is_ambiguous_or_has_no_effect_is_refused(write, more, text):
 @pytest.mark.parametrize(
     ("more", "text"),
     [
-        ('[variants.x]\nfaults = "kind=crash, service=web, time=1h"', "x: .* after the last request"),
-        ('[variants.x]\nfaults = [{kind="crash", node=0, time=0.01, duration=0.1}]', "unmeasured warm-up"),
+        ('[variants.x]\nfaults = "kind=crash, service=web, time=1h"', r"comes too late.*\(at point 1\)"),
+        ('[variants.x]\nfaults = [{kind="crash", node=0, time=0.01, duration=0.1}]', "comes too early"),
     ],
 )
 @pytest.mark.may_warn("flat_axis", "unreached", "warmup")
