@@ -124,7 +124,7 @@ def measure(names=PROBLEMS):
         )
         results = [search(PROBLEMS[name], seed=seed, runs_max=grid.runs // 10) for seed in SEEDS]
         hits, runs = sum(map(grid.has, results)), [best.runs for best in results]
-        other_costs = [f"{best.cost:g}" if best else "none" for best in results if not grid.has(best)]
+        other_costs = [f"{best.cost:g}" if best.found else "none" for best in results if not grid.has(best)]
         print(
             f"  dl.optimise finds one with {hits} of {len(results)} seeds "
             f"in {min(runs)} to {max(runs)} runs, "

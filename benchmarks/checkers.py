@@ -69,7 +69,7 @@ def level_columns():
 
 def undecided(store, workloads=WORKLOADS, **more):
     """Count the histories of 10 000 register transactions that leave a level unknown."""
-    unknown = level_columns()["verdict"].index("unknown")
+    unknown = level_columns()["verdict_code"].index("unknown")
     count, slowest = 0, 0.0
     for clients, keys, reads, steps, lost in workloads:
         shape = {"clients": clients, "keys": keys, "read_fraction": reads, "max_ops": steps}
@@ -79,7 +79,7 @@ def undecided(store, workloads=WORKLOADS, **more):
             "check.isolation", generator="register", store=store, seed=1, keep="levels", **shape, **more
         )
         slowest = max(slowest, time.process_time() - start)
-        count += unknown in run.tables["levels"]["verdict"]
+        count += unknown in run.tables["levels"]["verdict_code"]
     unit = f"of {len(workloads)} histories of 10 000; the slowest took {slowest:.2f} s"
     report(f"undecided, {store} store", [count], "<= 0", unit)
     return count

@@ -50,7 +50,7 @@ static dlab_ratio parts_of(const dlab_field *f, const void *row)
     if (f->type == DLAB_RATIO) {
         dlab_ratio r;
         memcpy(&r, at, sizeof r);
-        return r;
+        return f->is_verdict && r.den == 0 ? (dlab_ratio){ 0, 1 } : r;
     }
     if (f->type == DLAB_ESTIMATE) {
         dlab_estimate e;
@@ -143,6 +143,15 @@ static dlab_interval extreme(const dlab_column *c, const dlab_repetitions *r, dl
     return v;
 }
 
+/* Whether all runs have the same value in a column. */
+static bool all_agree(const dlab_column *c, const dlab_repetitions *r)
+{
+    const double first = dlab_column_value(r->metrics, c, r->rows[0], r->buckets);
+    for (size_t i = 1; i < r->n; i++)
+        if (dlab_column_value(r->metrics, c, r->rows[i], r->buckets) != first) return false;
+    return true;
+}
+
 int dlab_column_merge_next(const dlab_column *c, const dlab_repetitions *r, dlab_variation variation,
                            dlab_merged *m, dlab_interval *out, dlab_error *err)
 {
@@ -170,6 +179,8 @@ int dlab_column_merge_next(const dlab_column *c, const dlab_repetitions *r, dlab
     } else {
         *out = mean(c, r, range, m);
     }
+    /* The mean of different codes would be the code of something that did not happen. */
+    if (f->type == DLAB_CHOICE && !all_agree(c, r)) out->mean = out->low = out->high = out->se = NAN;
     return DLAB_OK;
 }
 

@@ -223,6 +223,7 @@ int dlab_search_schedules(dlab_schedule_search *s, dlab_error *err)
                                      .run = dlab_parallel_run };
     s->arena.memory = &s->memory;
     s->found.verdict = DLAB_VERDICT_UNKNOWN; /* also after an error */
+    s->found.holds = false;
     if (s->uses_swarm || (s->replay != NULL && dlab_swarm_is_schedule(s->replay, s->replay_count)))
         return dlab_search_with_swarm(s, err);
     dlab_target *target = dlab_arena_alloc(&s->arena, 1, sizeof *target, err);
@@ -238,8 +239,8 @@ int dlab_search_schedules(dlab_schedule_search *s, dlab_error *err)
     dlab_exploration_set(&s->found, &s->options);
     const int done = s->replay != NULL ? replay_schedule(s, err) : dlab_explore(&s->found, err);
     s->found.parallel = NULL;
-    const bool is_proof = done == DLAB_OK && s->replay == NULL && s->found.verdict == DLAB_VERDICT_YES;
-    if (is_proof && s->cluster != NULL && dlab_cluster_confirm_proof(s->cluster, err)) {
+    if (s->found.holds && s->cluster != NULL && dlab_cluster_confirm_proof(s->cluster, err)) {
+        s->found.holds = false;
         s->found.verdict = DLAB_VERDICT_UNKNOWN;
         return DLAB_EINVAL;
     }

@@ -39,6 +39,13 @@ static dlab_study_plan *plan_before_run(dlab_study *s)
     return NULL;
 }
 
+/* Copy a field from the first base row to all others. */
+static void copy_to_base_rows(dlab_study_plan *p, const dlab_field *f)
+{
+    for (size_t i = 1; i < p->base.count; i++)
+        dlab_field_copy(f, p->base.rows + i * p->base.row_size, f, p->base.rows);
+}
+
 int dlab_study_points(dlab_study *s, const void *rows, size_t count)
 {
     dlab_study_plan *p = plan_before_run(s);
@@ -46,9 +53,18 @@ int dlab_study_points(dlab_study *s, const void *rows, size_t count)
     if (count < 1 || count > DLAB_STUDY_ROWS_MAX)
         return dlab_fail(&s->err, DLAB_ERANGE, "%s: %zu points are outside [1, %d]", s->model->name, count,
                          DLAB_STUDY_ROWS_MAX);
-    for (int k = 0; k < p->params.count; k++) p->distribution_texts[k] = "";
-    p->base.count = 0;
-    return dlab_buffer_push(&p->base, &p->memory, rows, count, &s->err);
+    if (dlab_buffer_push(&p->base, &p->memory, rows, count, &s->err)) return s->err.code;
+    for (int k = 0; k < p->params.count; k++) {
+        if (p->chosen[k]) copy_to_base_rows(p, &p->params.fields[k]);
+        else p->distribution_texts[k] = "";
+    }
+    if (p->has_points) return DLAB_OK;
+
+    /* Until now, the first row has held the defaults and the settings. */
+    p->has_points = true;
+    p->base.count--;
+    memmove(p->base.rows, p->base.rows + p->base.row_size, p->base.count * p->base.row_size);
+    return DLAB_OK;
 }
 
 static dlab_axis *find_axis(dlab_study_plan *p, const char *name)
@@ -73,13 +89,6 @@ static const dlab_field *choose_field(dlab_study *s, dlab_study_plan *p, const c
     if (p == NULL) return NULL;
     dlab_mark_chosen(p->chosen, s->model, &p->params, name);
     return dlab_layout_find(&p->params, name, s->model->name, &s->err);
-}
-
-/* Copy a field from the first base row to all others. */
-static void copy_to_base_rows(dlab_study_plan *p, const dlab_field *f)
-{
-    for (size_t i = 1; i < p->base.count; i++)
-        dlab_field_copy(f, p->base.rows + i * p->base.row_size, f, p->base.rows);
 }
 
 /* Whether a name is written into the rows by a draft: it has dots, or is an alias. */
@@ -345,10 +354,23 @@ static int write_keys(dlab_study *s, dlab_study_plan *p, size_t points)
     return DLAB_OK;
 }
 
+/* Fail if the caller has set a member of the sweep that the run would overwrite. */
+static int check_sweep_members(dlab_study *s)
+{
+    const dlab_sweep *sweep = &s->sweep;
+    if (sweep->reps != 0 && sweep->reps != s->reps)
+        return dlab_fail(&s->err, DLAB_EINVAL, "a study fills sweep.reps itself; set the study's own reps");
+    if (sweep->params == NULL && sweep->keys == NULL && sweep->metrics == NULL && sweep->pool.count == 0)
+        return DLAB_OK;
+    return dlab_fail(&s->err, DLAB_EINVAL,
+                     "a study fills params, keys, pool and metrics of its sweep itself; use "
+                     "dlab_study_points, seed and tables");
+}
+
 int dlab_study_run(dlab_study *s)
 {
     dlab_study_plan *p = plan_before_run(s);
-    if (p == NULL) return s->err.code;
+    if (p == NULL || check_sweep_members(s)) return s->err.code;
     if (s->reps == 0) s->reps = 1;
     if (s->confidence == 0) s->confidence = 0.95;
     if (!(s->confidence > 0 && s->confidence < 1))

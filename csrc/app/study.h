@@ -45,6 +45,7 @@ struct dlab_study_plan {
     bool is_exact;                /* the settings are those of a form, which shows every switch */
     /* For each distribution among the parameters, the text that set it. NULL: its default; "": no text. */
     const char *distribution_texts[DLAB_FIELDS_MAX];
+    bool has_points; /* the base rows come from dlab_study_points */
     bool ran;
     const uint64_t *key; /* of every run, to repeat one that does not follow from the seed; or NULL */
     dlab_buffer points, keys, metrics_rows; /* filled by the run */

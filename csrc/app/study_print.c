@@ -153,7 +153,9 @@ static void put_merged(dlab_study *s, page *g, const dlab_column *c, dlab_interv
     const dlab_column_kind kind = kind_of(s, c);
     const bool varies = x.high - x.low > 1e-12 * fabs(x.mean);
     if (f->type == DLAB_CHOICE && x.n > 0) {
-        put(s, g, "%s", x.se > 0 ? "varies" : name_of(f, x.mean));
+        put(s, g, "%s", isnan(x.mean) ? "varies" : name_of(f, x.mean));
+    } else if (f->is_verdict && f->type == DLAB_BOOL) {
+        put(s, g, "%s", x.mean == 1 ? "yes" : "no or unknown");
     } else if (!varies || kind == DLAB_COLUMN_MAXIMUM || kind == DLAB_COLUMN_MINIMUM) {
         if (varies && g->extreme == NULL) g->extreme = c;
         put_interval(s, g, x.mean * scale, NAN);

@@ -36,6 +36,14 @@ static const void *metrics_row(const dlab_study *s, size_t row)
     return s->plan->metrics_rows.rows + row * s->plan->metrics_rows.row_size;
 }
 
+/* Did this row fail? The failures are sorted by row. */
+static bool has_failed(const dlab_study *s, size_t row)
+{
+    const dlab_failure *all = DLAB_ROWS_OF(const dlab_failure, s->sweep.failures);
+    const size_t low = DLAB_FIRST_WHERE(size_t, k, 0, s->sweep.failures.count, all[k].row >= row);
+    return low < s->sweep.failures.count && all[low].row == row;
+}
+
 static const uint64_t *buckets(const dlab_study *s, const dlab_column *column)
 {
     const int table = dlab_study_table_of(column);
@@ -57,7 +65,8 @@ const void *dlab_study_params(dlab_study *s, size_t point)
 
 const void *dlab_study_metrics(dlab_study *s, size_t point, size_t rep)
 {
-    return dlab_study_ran(s, point, rep) != NULL ? metrics_row(s, point * s->reps + rep) : NULL;
+    const size_t row = point * s->reps + rep;
+    return dlab_study_ran(s, point, rep) != NULL && !has_failed(s, row) ? metrics_row(s, row) : NULL;
 }
 
 int dlab_study_column(dlab_study *s, const char *name, dlab_column *column)
@@ -76,11 +85,21 @@ int dlab_study_column(dlab_study *s, const char *name, dlab_column *column)
                      sizeof column->name - 1);
 }
 
+/* The field of a column if it is a verdict; otherwise NULL. */
+static const dlab_field *find_verdict(dlab_study *s, const dlab_column *column)
+{
+    if (column->field == DLAB_STUDY_COUNTER) return NULL;
+    dlab_column local;
+    const dlab_layout *layout = dlab_study_layout_of(s, column, &local);
+    return layout->fields[local.field].is_verdict ? &layout->fields[local.field] : NULL;
+}
+
 double dlab_study_value(dlab_study *s, size_t point, size_t rep, const char *column)
 {
     const dlab_study_plan *p = dlab_study_ran(s, point, rep);
     dlab_column c;
     if (p == NULL || dlab_study_column(s, column, &c)) return NAN;
+    if (has_failed(s, point * s->reps + rep)) return find_verdict(s, &c) != NULL ? 0 : NAN;
     if (c.field == DLAB_STUDY_COUNTER) return dlab_study_counter(s, column, point * s->reps + rep);
     dlab_column local;
     const dlab_layout *layout = dlab_study_layout_of(s, &c, &local);
@@ -94,14 +113,6 @@ static bool make_ready(dlab_study *s, size_t point, dlab_ready *ready, dlab_memo
     return dlab_ready_open(ready, s->model, &s->plan->params, &s->sweep.pool,
                            dlab_catalogue_with(s->sweep.models), memory, NULL) == DLAB_OK &&
            dlab_ready_row(ready, dlab_study_params(s, point), NULL, NULL) == DLAB_OK;
-}
-
-/* Did this row fail? The failures are sorted by row. */
-static bool has_failed(const dlab_study *s, size_t row)
-{
-    const dlab_failure *all = DLAB_ROWS_OF(const dlab_failure, s->sweep.failures);
-    const size_t low = DLAB_FIRST_WHERE(size_t, k, 0, s->sweep.failures.count, all[k].row >= row);
-    return low < s->sweep.failures.count && all[low].row == row;
 }
 
 static bool may_have_drawn(const dlab_study *s, size_t point)
@@ -193,7 +204,14 @@ dlab_interval dlab_study_merge_side(dlab_study *s, size_t point, const dlab_colu
 dlab_interval dlab_study_merge(dlab_study *s, size_t point, const dlab_column *column)
 {
     if (column->field == DLAB_STUDY_COUNTER) return dlab_study_merge_counter(s, point, column->name);
-    return dlab_study_merge_side(s, point, column, NULL);
+    dlab_interval merged = dlab_study_merge_side(s, point, column, NULL);
+    /* A share leaves failed runs out, but a verdict on all runs cannot be yes without them. */
+    const dlab_field *verdict = find_verdict(s, column);
+    if (verdict != NULL && (size_t)merged.n < (verdict->type == DLAB_BOOL ? s->reps : 1)) {
+        merged.mean = 0;
+        merged.low = merged.high = merged.se = NAN;
+    }
+    return merged;
 }
 
 static const dlab_interval nothing = { .mean = NAN, .low = NAN, .high = NAN, .se = NAN };

@@ -11,6 +11,7 @@
 
 #include "app/app.h"
 #include "engine/frame/condition.h"
+#include "engine/frame/frame.h"
 #include "engine/frame/guarantees.h"
 
 const char *const dlab_py_type_names[] = {
@@ -165,6 +166,8 @@ PyObject *dlab_py_describe_field(dlab_py_state *state, const dlab_field *field, 
         (field->phrases != NULL && put(dict, "phrases", dlab_py_names(field->phrases, UINT32_MAX)) < 0) ||
         (field->is_queue && put(dict, "is_queue", Py_NewRef(Py_True)) < 0) ||
         (field->is_assumption && put(dict, "is_assumption", Py_NewRef(Py_True)) < 0) ||
+        (field->is_verdict && put(dict, "is_verdict", Py_NewRef(Py_True)) < 0) ||
+        (!metric && dlab_field_refuses_zero(field) && put(dict, "refuses_zero", Py_NewRef(Py_True)) < 0) ||
         (field->shape_only && put(dict, "shape_only", Py_NewRef(Py_True)) < 0) ||
         (holds_model(field) && put(dict, "holds_model", Py_NewRef(Py_True)) < 0) ||
         put_numbers(dict, field) < 0)

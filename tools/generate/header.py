@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+import re
 from typing import Any
 
 import numpy as np
@@ -113,7 +114,10 @@ def _note(field: Field) -> str:
     if field.is_queue:
         facts.append("DLAB_NO_QUEUE: no waiting room")
     about = f"[{', '.join(facts)}] " if facts else ""
-    return _comment(about + (field.doc or ""))
+    doc = field.doc or ""
+    if field.is_queue:  # text and Python write 0 for what the struct holds as DLAB_NO_QUEUE
+        doc = re.sub(r" 0: [^.]*\.", "", doc)
+    return _comment(about + doc)
 
 
 def _wrapped(note: str) -> str:

@@ -199,7 +199,7 @@ static int check_run(runner *r, const dlab_trial_metrics *metrics)
         dlab_tester_violate(t, "progress",
                             "no client gets an answer within op_timeout = %g s after the faults have ended",
                             dlab_seconds(trial->clients->give_up_ns));
-    r->undecided += r->counts && trial->clients != NULL && metrics->linearizable == DLAB_VERDICT_UNKNOWN;
+    r->undecided += r->counts && trial->clients != NULL && metrics->verdict_code == DLAB_VERDICT_UNKNOWN;
     if (await_settling(r) == DLAB_OK && r->at_end) add_time_waited(r);
     return trial->world.ctx->err.code;
 }
@@ -244,7 +244,7 @@ int dlab_tester_simulate(runner *r, const run_settings *p, dlab_ctx *ctx)
     c.core.check = check_in_run;
     c.core.leader = shown_leader;
     if (ctx->swarm != NULL) c.core.lane = shown_role;
-    dlab_trial_metrics metrics = { .linearizable = DLAB_VERDICT_YES };
+    dlab_trial_metrics metrics = { .verdict_code = DLAB_VERDICT_YES };
     dlab_trial trial = { .params = &around,
                          .core = &c.core,
                          .servers = t->test.nodes,

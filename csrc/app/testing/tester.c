@@ -131,6 +131,7 @@ dlab_test_result dlab_tester_with(const dlab_test *test, const char *text,
     dlab_tester_close_nodes(t);
     dlab_tester_forget_facts(t);
     dlab_arena_free(&t->arena);
+    t->result.passed = t->result.verdict == DLAB_TEST_PASSED;
     const dlab_test_result result = t->result;
     free(t);
     return result;

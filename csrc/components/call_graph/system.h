@@ -21,6 +21,7 @@ typedef struct dlab_graph_system {
 /* What users saw at the front, and what became of their writes at the far end. */
 typedef struct dlab_end_to_end {
     dlab_ratio is_linearizable;
+    int32_t verdict_code; /* DLAB_VERDICT_* */
     dlab_seen seen;
     int64_t acknowledged_writes, effects_lost, effects_duplicated, effects_out_of_order, effects_pending;
     double last_change_time;

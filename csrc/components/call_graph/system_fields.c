@@ -1,4 +1,6 @@
 /* The parameters, metrics and columns that components add to a graph. */
+#include <distlab/check.h>
+
 #include "components/call_graph/system.h"
 
 const dlab_field dlab_graph_system_fields[] = {
@@ -30,9 +32,13 @@ const dlab_field dlab_graph_system_fields[] = {
 };
 
 const dlab_field dlab_end_to_end_fields[] = {
-    DLAB_FIELD(dlab_end_to_end, is_linearizable, DLAB_MEASURED_SHARE, .label = "Linearizable runs (%)",
-               .doc = "1 if the history that users saw is linearizable, 0 if not; NaN without check_history, "
-                      "or if it was too hard to check."),
+    DLAB_FIELD(dlab_end_to_end, is_linearizable, DLAB_VERDICT, .label = "Linearizable runs (%)",
+               .doc = "1 if the history that users saw was checked (`check_history`) and is linearizable, "
+                      "otherwise 0."),
+    DLAB_FIELD(dlab_end_to_end, verdict_code, .choices = DLAB_NAMES(DLAB_VERDICTS),
+               .label = "Verdict as a code",
+               .doc = "The answer behind `is_linearizable`; unknown without check_history, or if the history "
+                      "was too hard to check."),
     DLAB_GROUP(dlab_end_to_end, seen, dlab_seen_fields),
     DLAB_FIELD(dlab_end_to_end, acknowledged_writes, DLAB_COUNTED,
                .doc = "Writes that a component has acknowledged to their users."),

@@ -111,8 +111,9 @@ int dlab_graph_check_history(graph *g)
     if (dlab_history_complete(history, &ctx->err) ||
         dlab_check_history(history, &options, ctx->arena.memory, &result, &ctx->err))
         return error_of(g);
+    g->what.end_to_end->verdict_code = result.verdict;
     g->what.end_to_end->is_linearizable =
-        (dlab_ratio){ result.verdict == DLAB_VERDICT_YES, result.verdict != DLAB_VERDICT_UNKNOWN };
+        (dlab_ratio){ result.holds, result.verdict != DLAB_VERDICT_UNKNOWN };
     dlab_check_result_free(&result);
     const dlab_client_rules each_process = { .clients = 0 };
     dlab_client_watch monitor = { .rules = &each_process,

@@ -105,6 +105,7 @@ int dlab_explore(dlab_exploration *x, dlab_error *err)
         x->broken = -1;
         x->verdict = DLAB_VERDICT_UNKNOWN;
     }
+    x->holds = x->verdict == DLAB_VERDICT_YES;
     return code;
 }
 

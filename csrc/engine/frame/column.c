@@ -71,7 +71,7 @@ dlab_column_kind dlab_kind_of_column(const dlab_layout *metrics, const dlab_colu
     const dlab_field *f = &metrics->fields[c->field];
     if (c->part == DLAB_QUANTILE) return DLAB_COLUMN_QUANTILE;
     if (c->part == DLAB_MAX || f->extreme == DLAB_LARGEST) return DLAB_COLUMN_MAXIMUM;
-    if (f->extreme == DLAB_SMALLEST) return DLAB_COLUMN_MINIMUM;
+    if (f->extreme == DLAB_SMALLEST || (f->is_verdict && f->type == DLAB_BOOL)) return DLAB_COLUMN_MINIMUM;
     if (f->type == DLAB_CHOICE) return DLAB_COLUMN_CODE;
     if (f->type == DLAB_RATIO) return DLAB_COLUMN_RATIO;
     return f->type == DLAB_INT || f->type == DLAB_BOOL ? DLAB_COLUMN_COUNT : DLAB_COLUMN_MEAN;
@@ -94,7 +94,7 @@ double dlab_column_value(const dlab_layout *metrics, const dlab_column *c, const
     case DLAB_RATIO: {
         dlab_ratio r;
         memcpy(&r, at, sizeof r);
-        return dlab_ratio_value(r);
+        return f->is_verdict && r.den == 0 ? 0 : dlab_ratio_value(r);
     }
     case DLAB_ESTIMATE: {
         dlab_estimate e;

@@ -149,8 +149,15 @@ double dlab_field_amount(const dlab_field *field, const void *row)
     return field->is_queue && number == DLAB_NO_QUEUE ? 0 : number;
 }
 
+bool dlab_field_refuses_zero(const dlab_field *field)
+{
+    const bool holds_zero_for_off = field->optional && field->off == 0 && field->min > 0 && !field->is_queue;
+    return holds_zero_for_off && (field->type == DLAB_INT || field->is_limit);
+}
+
 int dlab_field_set_amount(const dlab_field *field, void *row, double amount, dlab_error *err)
 {
+    if (amount == 0 && dlab_field_refuses_zero(field)) return outside(field, amount, err);
     if (!field->is_queue || amount > 0) return dlab_field_set_number(field, row, amount, err);
     return amount == 0 ? dlab_field_set_number(field, row, DLAB_NO_QUEUE, err) : outside(field, amount, err);
 }

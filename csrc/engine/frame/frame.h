@@ -33,6 +33,9 @@ void dlab_field_store(const dlab_field *field, void *row, double value);
 double dlab_field_amount(const dlab_field *field, const void *row);
 int dlab_field_set_amount(const dlab_field *field, void *row, double amount, dlab_error *err);
 
+/* Whether the member holds 0 for off, which people must write as None; see DLAB_NO_LIMIT. */
+bool dlab_field_refuses_zero(const dlab_field *field);
+
 /* Is this table cell blank? */
 bool dlab_field_is_blank(const dlab_field *field, const void *row);
 

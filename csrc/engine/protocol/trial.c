@@ -57,12 +57,14 @@ const dlab_field dlab_trial_metric_fields[] = {
                .doc = "Messages sent, including lost ones."),
     DLAB_FIELD(dlab_trial_metrics, bytes, .unit = "byte", .max = INFINITY, .label = "Data sent",
                .doc = "Bytes sent."),
-    DLAB_FIELD(dlab_trial_metrics, is_linearizable, DLAB_MEASURED_SHARE, .label = "Linearizable runs (%)",
-               .doc = "1 if the history that clients saw is linearizable, 0 if not; NaN if it was not "
-                      "checked, or was too hard to check."),
-    DLAB_FIELD(dlab_trial_metrics, linearizable, .choices = DLAB_NAMES(DLAB_VERDICTS),
-               .label = "Linearizability verdict",
-               .doc = "The verdict of `is_linearizable` as a code: 0 yes, 1 no, 2 unknown."),
+    DLAB_FIELD(dlab_trial_metrics, is_linearizable, DLAB_VERDICT, .label = "Linearizable runs (%)",
+               .doc = "1 if the history that clients saw was checked and is linearizable, otherwise 0."),
+    DLAB_FIELD(dlab_trial_metrics, linearizable, DLAB_VERDICT, .label = "Linearizability verdict",
+               .doc = "Whether the history of every run was checked and is linearizable."),
+    DLAB_FIELD(dlab_trial_metrics, verdict_code, .choices = DLAB_NAMES(DLAB_VERDICTS),
+               .label = "Verdict as a code",
+               .doc = "The answer behind `linearizable`; unknown if the history was not checked, or was too "
+                      "hard to check."),
     DLAB_FIELD(dlab_trial_metrics, stuck, .max = 1, .label = "Runs that stay stuck (%)",
                .doc = "1 if there was no progress within heal_time after all faults had ended. Clients that "
                       "wait for a long timeout get more time, and so do Raft and Paxos. It is no "
@@ -380,7 +382,8 @@ static int check_history(dlab_trial *t)
     if (t->clients != NULL && dlab_client_watch_judge(&t->watch, &t->world, &verdict)) return -1;
     if (verdict == DLAB_VERDICT_NO && break_invariant(t, dlab_promised_linearizable(t))) return -1;
     if (t->metrics != NULL) {
-        t->metrics->linearizable = verdict;
+        t->metrics->verdict_code = verdict;
+        t->metrics->linearizable = verdict == DLAB_VERDICT_YES;
         t->metrics->is_linearizable =
             (dlab_ratio){ verdict == DLAB_VERDICT_YES, verdict != DLAB_VERDICT_UNKNOWN };
     }

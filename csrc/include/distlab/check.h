@@ -58,6 +58,8 @@ enum {
 #undef X
 };
 
+/* The three answers. Like error codes, they have 0 for success, so compare them by name. Every result that
+ * has one also has the member `holds`, which is true only for yes. */
 #define DLAB_VERDICTS(X) \
     X(YES, "yes")        \
     X(NO, "no")          \
@@ -143,7 +145,8 @@ typedef struct dlab_pending_state {
 
 /* Arrays are indices of the history's operations and belong to the result. */
 typedef struct dlab_check_result {
-    int32_t verdict;
+    int32_t verdict;      /* DLAB_VERDICT_* */
+    bool holds;           /* the verdict is yes */
     const char *reason;   /* of unknown: which budget ran out; else NULL */
     uint64_t states;      /* explored */
     uint64_t dead;        /* remembered as leading nowhere: entries of the cache */

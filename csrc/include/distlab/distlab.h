@@ -10,6 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 extern "C" {
 #define _Static_assert static_assert
@@ -32,6 +33,7 @@ extern "C" {
 #include <distlab/error.h>
 #include <distlab/estimator.h>
 #include <distlab/eviction.h>
+#include <distlab/expect.h>
 #include <distlab/explorer.h>
 #include <distlab/field.h>
 #include <distlab/guarantee.h>

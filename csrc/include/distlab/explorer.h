@@ -94,6 +94,7 @@ typedef struct dlab_exploration {
     dlab_token *token;             /* may be NULL */
     /* out */
     int32_t verdict; /* DLAB_VERDICT_*; yes: every promise holds within the scope */
+    bool holds;      /* the verdict is yes */
     int32_t limit;   /* DLAB_EXPLORER_LIMIT_*: of an unknown verdict */
     int32_t broken;  /* if the verdict is no: the promise, DLAB_BROKEN_GOAL or DLAB_BROKEN_END */
     uint64_t distinct,

@@ -128,6 +128,8 @@ typedef struct dlab_field {
     bool shape_only;       /* distribution: the model rescales it, so its mean has no effect */
     bool is_queue;         /* see DLAB_QUEUE_PLACES */
     bool is_assumption;    /* its default can decide an answer, so a result names it after "Assumed:" */
+    bool is_verdict;       /* see DLAB_VERDICT */
+    bool is_limit;         /* see DLAB_NO_LIMIT */
     /* Its name on axes and in tables, such as "Points per server"; NULL: the name in words. The unit is
      * added. A number without a unit whose range lies within 0..1 is a share, and is shown in per cent,
      * unless the label ends with another scale: "Fairness (0 to 1)". "(%)" makes any such number a share. */
@@ -240,6 +242,16 @@ typedef struct dlab_when {
 
 /* Shorthand for "may be written None, then the member holds this number". */
 #define DLAB_OFF(number) .optional = true, .off = (number)
+
+/* A time or size whose member holds 0 for no limit. In text and in Python that is written None, and 0 is
+ * refused, because it would mean the opposite. The same holds for every integer that has DLAB_OFF(0). */
+#define DLAB_NO_LIMIT DLAB_OFF(0), .is_limit = true
+
+/* A verdict is true only if the property was checked and holds, so its column is 0 and not NaN for a run that
+ * has decided nothing or has failed. A bool is a verdict on all repetitions together. The choice
+ * `verdict_code` beside it, whose first name means yes, tells no from unknown. A ratio is {1, 1} for yes,
+ * {0, 1} for no and {0, 0} for unknown, and its repetitions merge to the share of yes among all. */
+#define DLAB_VERDICT .max = 1, .is_verdict = true
 
 /* An integer that is the number of places in a queue. In its struct member, and for dlab_field_number and
  * dlab_field_set_number, 0 is off (no limit) and DLAB_NO_QUEUE is no waiting room. In text, on the axes of a

@@ -143,13 +143,10 @@ int dlab_history_intern(dlab_history *history, const char *text, size_t length, 
 const char *dlab_history_text(const dlab_history *history, uint32_t id, size_t *length);
 
 /* Values of each kind. */
-static inline dlab_value dlab_nil(void) { return (dlab_value){ .kind = DLAB_VALUE_NIL }; }
-static inline dlab_value dlab_int(int64_t n) { return (dlab_value){ .number = n, .kind = DLAB_VALUE_INT }; }
-static inline dlab_value dlab_bool(bool b) { return (dlab_value){ .number = b, .kind = DLAB_VALUE_BOOL }; }
-static inline dlab_value dlab_text(uint32_t id)
-{
-    return (dlab_value){ .number = id, .kind = DLAB_VALUE_TEXT };
-}
+static inline dlab_value dlab_nil(void) { return (dlab_value){ 0, 0, DLAB_VALUE_NIL }; }
+static inline dlab_value dlab_int(int64_t n) { return (dlab_value){ n, 0, DLAB_VALUE_INT }; }
+static inline dlab_value dlab_bool(bool b) { return (dlab_value){ b, 0, DLAB_VALUE_BOOL }; }
+static inline dlab_value dlab_text(uint32_t id) { return (dlab_value){ id, 0, DLAB_VALUE_TEXT }; }
 
 /* A list of count values, copied into the elements table (where they may lie); an empty list is a list. */
 int dlab_history_list(dlab_history *history, const dlab_value *values, size_t count, dlab_value *out,

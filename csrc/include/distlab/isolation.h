@@ -172,6 +172,7 @@ typedef struct dlab_isolation_options {
 
 typedef struct dlab_isolation_verdict {
     int32_t verdict;                /* DLAB_VERDICT_*; unknown: out of steps, or not asked for nor implied */
+    bool holds;                     /* the verdict is yes */
     dlab_isolation_witness witness; /* if the verdict is no */
 } dlab_isolation_verdict;
 

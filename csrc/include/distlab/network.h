@@ -16,6 +16,8 @@
  * what became of each: dlab_net_delivered or dlab_net_lost, once for each that send promised. */
 #ifndef DISTLAB_NETWORK_H
 #define DISTLAB_NETWORK_H
+#include <string.h>
+
 #include <distlab/core.h>
 #include <distlab/model.h>
 #include <distlab/sampler_inline.h>
@@ -262,7 +264,8 @@ static inline bool dlab_net_send_plain(dlab_net *net, int64_t now, const dlab_me
 static inline int dlab_net_send(dlab_net *net, int64_t now, const dlab_message *m, uint64_t name,
                                 dlab_fate *fate)
 {
-    *fate = (dlab_fate){ .lost = -1 };
+    memset(fate, 0, sizeof *fate); /* C++17 has no designated initialisers */
+    fate->lost = -1;
     return dlab_net_send_plain(net, now, m, &fate->arrive) ? DLAB_OK
                                                            : dlab_net_send_slow(net, now, m, name, fate);
 }

@@ -122,6 +122,7 @@ enum {
 
 typedef struct dlab_guarantee_result {
     int32_t verdict;     /* DLAB_VERDICT_*; unknown: not asked for, or there was nothing to judge */
+    bool holds;          /* the verdict is yes */
     uint64_t judged;     /* operations about which the guarantee says something */
     uint64_t violations; /* those that break it */
     int32_t witness;     /* DLAB_WITNESS_*: the earliest violation */

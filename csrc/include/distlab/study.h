@@ -41,7 +41,8 @@ typedef struct dlab_study {
 } dlab_study;
 
 /* Use these parameter structs (from models.h or of your own model) instead of the defaults. Every row is
- * combined with all values of the axes. */
+ * combined with all values of the axes. A further call adds rows. What dlab_study_set has set holds for all
+ * of them, whichever call came first. */
 int dlab_study_points(dlab_study *study, const void *rows, size_t count);
 
 /* Set a parameter for all points as with dlab_set, several parameters as with dlab_set_all, or a table as
@@ -69,12 +70,13 @@ void dlab_study_close(dlab_study *study);
 /* The number of points, after the run. */
 size_t dlab_study_size(const dlab_study *study);
 
-/* The parameters of a point and the metrics of one run, as structs from models.h. */
+/* The parameters of a point and the metrics of one run, as structs from models.h. A run that has failed
+ * under sweep.mask_errors has no metrics, and gives NULL. */
 const void *dlab_study_params(dlab_study *study, size_t point);
 const void *dlab_study_metrics(dlab_study *study, size_t point, size_t rep);
 
 /* The value of a column such as "latency_p99" in one run, in SI units; see dlab_columns. NaN with an error if
- * there is no such column. */
+ * there is no such column. A run that has failed gives NaN, but 0 for a verdict such as "linearizable". */
 double dlab_study_value(dlab_study *study, size_t point, size_t rep, const char *column);
 
 /* The value of a column over all repetitions of a point, with its interval; see dlab_column_merge. With

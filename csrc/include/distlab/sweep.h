@@ -126,7 +126,7 @@ double dlab_column_value(const dlab_layout *metrics, const dlab_column *column, 
     X(DLAB_COLUMN_QUANTILE, "quantile") /* of the merged histogram */                          \
     X(DLAB_COLUMN_MAXIMUM, "maximum")   /* the largest value seen */                           \
     X(DLAB_COLUMN_MINIMUM, "minimum")   /* the smallest value seen */                          \
-    X(DLAB_COLUMN_CODE, "code")         /* a choice, whose mean is not a measurement */
+    X(DLAB_COLUMN_CODE, "code")         /* a choice: that of all repetitions, or NaN if they differ */
 typedef enum dlab_column_kind { DLAB_COLUMN_KINDS(DLAB_CODE) } dlab_column_kind;
 dlab_column_kind dlab_kind_of_column(const dlab_layout *metrics, const dlab_column *column);
 

@@ -1,13 +1,16 @@
 /* Test your own C code under faults. Describe a node by callbacks, and make one call:
  *
  *     const dlab_test test = { .name = "election", .start = start, .receive = receive, .timer = timer };
- *     assert(dlab_test_search(&test, "strategy=swarm").verdict == DLAB_TEST_PASSED);
- *     assert(dlab_test_search(&test, "crashes=1").verdict == DLAB_TEST_PASSED);
+ *     assert(dlab_test_search(&test, "strategy=swarm").passed);
+ *     assert(dlab_test_search(&test, "crashes=1").passed);
  *
  * A violation is printed with a short schedule and a line that replays it. docs/test_your_c_code.md is the
  * guide. This header stands alone, also in C++. A process runs one test at a time. */
 #ifndef DISTLAB_TEST_H
 #define DISTLAB_TEST_H
+/* Without its assertions every test would pass, so they stay on in a release build. */
+#undef NDEBUG
+#include <assert.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -75,6 +78,7 @@ typedef enum dlab_test_verdict {
 
 typedef struct dlab_test_result {
     dlab_test_verdict verdict;
+    bool passed;             /* the verdict is DLAB_TEST_PASSED */
     uint64_t runs, failures; /* failures: runs with a violation */
     uint64_t states;         /* of a search, except a swarm */
     uint64_t steps;          /* of the printed schedule */

@@ -76,13 +76,14 @@ typedef struct dlab_trial_metrics {
     dlab_ratio success_ratio;
     int64_t messages, stuck;
     double bytes, broken_at;
-    int32_t linearizable;
+    bool linearizable;
     dlab_ratio is_linearizable;
+    int32_t verdict_code; /* DLAB_VERDICT_* */
 } dlab_trial_metrics;
 extern const dlab_field dlab_trial_metric_fields[];
 
 /* The metrics of a trial that belong into its adapter's `unmeasured`. */
-#define DLAB_TRIAL_UNMEASURED "linearizable stuck"
+#define DLAB_TRIAL_UNMEASURED "linearizable verdict_code stuck"
 
 /* The parameters of a trial and its clients that a graph replaces, and the function that sets them. */
 #define DLAB_TRIAL_REPLACED \

@@ -37,7 +37,7 @@ def claim_short():
     Nearly all the others are inconclusive.
     """
     short = dl.sweep(CAMPAIGN, **plan, fault=slow, blast_radius=0.05, duration=60, reps=300, seed=4)
-    holds, inconclusive = ((short.array["verdict"] == code).mean() for code in (0, 1))
+    holds, inconclusive = ((short.array["verdict_code"] == code).mean() for code in (0, 1))
     assert holds < 0.03 and inconclusive > 0.8 and power[-1] > 75
 
 

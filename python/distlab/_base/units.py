@@ -392,6 +392,9 @@ def without_digests(text: str) -> str:
     return re.sub(r"(?<=\w)@[0-9a-f]{8,}(?=\()", "", text)
 
 
+UNDECIDED = ("unknown", "inconclusive", "untested")  # the words of a verdict that is neither yes nor no
+
+
 def value_text(value: Any, field: Mapping[str, Any], digits: int = 4, unit: bool = True) -> str:
     """Any value of a parameter or column as text: "10 ms", "fifo", "off", "a | b".
 
@@ -415,6 +418,9 @@ def value_text(value: Any, field: Mapping[str, Any], digits: int = 4, unit: bool
         rows = int(getattr(value, "size", 0))
         return f"table of {rows} row{'s' if rows != 1 else ''}"
     names = field.get("choices") if "metric" in field else None
+    word = getattr(value, "word", None)  # a run's verdict knows whether its 0 means no or unknown
+    if word and (names or word in UNDECIDED):
+        return str(word)
     if names and value in range(len(names)):  # a metric is the number of its choice
         return str(names[int(value)])
     try:

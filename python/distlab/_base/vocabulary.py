@@ -196,8 +196,8 @@ TWO_MEANINGS = {
     ("metric", "lost"): "a share of calls in links.rpc_ambiguity, and a count in other models",
     ("metric", "admitted"): "requests per second in services.rate_limiter, and a count of interleavings in "
     "transactions.engine",
-    ("metric", "linearizable"): "the share of histories that pass in check.linearizability, and a code in "
-    "other models, where 0 is yes",
+    ("metric", "linearizable"): "the share of histories that pass in check.linearizability, and a verdict in "
+    "other models",
     ("parameter", "replicas"): "the copies of a key in caching.tier and sharding.hash_placement, and a "
     "number of servers in other models",
     ("parameter", "crashes"): "a limit on crashes in messaging.queue and lab.schedule_explorer, and their "

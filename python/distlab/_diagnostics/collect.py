@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from functools import cached_property
-from numbers import Real
 from typing import TYPE_CHECKING, cast
 
 import numpy as np
@@ -51,7 +50,6 @@ class Diagnosis:
             from distlab._diagnostics.arrivals import warn_of_arrivals
 
             warn_of_arrivals(plan)
-        warn_of_zeros(plan)
 
     @cached_property
     def _unused(self) -> Unused:
@@ -83,19 +81,6 @@ class Diagnosis:
         if result.data.unsettled:
             warn_of_unsettled(result.data)
             result.data.warnings = notices.recorded()
-
-
-def warn_of_zeros(plan: Plan) -> None:
-    """Warn of counts that the user gave as 0 and that are read as None, which often means the opposite."""
-    for name, value in plan.keywords.items():
-        is_zero = isinstance(value, str | Real) and value in (0, "0")
-        if not is_zero or name not in plan.model.fields:
-            continue
-        field = plan.model.field(name)
-        is_none = field.type == "int" and field.optional and not field.is_queue and field.off == 0 < field.min
-        if is_none and name not in plan.from_preset:
-            sentence = f"{field.name}=0 is read as None, since its least value is {field.min:g}. {field.doc}"
-            warn(notices.Notice("input", sentence, (field.name,), source=plan.model.name))
 
 
 def warn_of_unsettled(data: ResultData) -> None:

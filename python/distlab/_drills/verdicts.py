@@ -11,6 +11,7 @@ from functools import cached_property
 from typing import NamedTuple
 
 from distlab._base import units
+from distlab._base.codes import with_verdict
 from distlab._base.word_lists import join_words
 from distlab._drills.credit import Credit
 from distlab._drills.incident import Incident, Play, playbooks
@@ -37,6 +38,7 @@ HEADLINES = {
 Finding = tuple[str, list[str]]  # a verdict, and the clauses of its reason
 
 
+@with_verdict
 class Verdict(NamedTuple):
     """What a move did. `harmed` and `lost` are the grades with the move minus those without it."""
 

@@ -524,7 +524,7 @@ def _build_evidence(
     worst_run = int(
         np.argmax(np.where(np.isnan(badness), -math.inf if answer == "fails" else math.inf, badness))
     )
-    campaign_verdict = find(CAMPAIGN).column("verdict").choices[int(finding["verdict"])]
+    campaign_verdict = find(CAMPAIGN).column("verdict_code").choices[int(finding["verdict_code"])]
     runs_without_value = int((np.isnan(values) | (np.isnan(controls) & (condition.what != "value"))).sum())
     breaking_runs = int((sign * values > sign * condition.limit).sum())
     if finding["violating_runs"]:

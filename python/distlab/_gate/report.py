@@ -13,6 +13,7 @@ from distlab import _core
 from distlab._base import units
 from distlab._base.aliases import JsonObject
 from distlab._base.checks import short, unknown
+from distlab._base.codes import Word, with_verdict
 from distlab._base.descriptors import Column
 from distlab._base.files import text_of, write_text
 from distlab._base.notices import Notice
@@ -40,9 +41,10 @@ EXIT_CODES = {"pass": 0, "fail": 1, "undecided": 3}
 
 
 def _worst_verdict(verdicts: Iterable[str]) -> str:
-    return min(verdicts, key=ORDER.index, default="pass")
+    return Word(min(verdicts, key=ORDER.index, default="pass"))
 
 
+@with_verdict
 class Evidence(NamedTuple):
     """The runs for one target and one bound. ``dl.run_setup(setup, key)`` repeats the worst one.
 
@@ -118,6 +120,9 @@ class GateResult(NamedTuple):
     def verdict(self) -> str:
         """One of "pass", "fail" and "undecided"."""
         return self.worst.verdict
+
+    def __bool__(self) -> bool:
+        return bool(self.verdict)
 
 
 class ReadinessGate(HasWarnings):
@@ -196,8 +201,11 @@ class ReadinessGate(HasWarnings):
 
     @property
     def verdict(self) -> str:
-        """The worst verdict of all designs."""
+        """The worst verdict of all designs. Like the gate itself, the word is true only for "pass"."""
         return _worst_verdict(map(self.verdict_of, self.designs))
+
+    def __bool__(self) -> bool:
+        return bool(self.verdict)
 
     @property
     def exit_code(self) -> int:

@@ -62,7 +62,7 @@ class Figure:
             raise unknown("x", self.x, dims)
         self.sliders = [name for name in dims if name != self.x]
         self.column = model.column(model.main_column if y is None else y)
-        codes.warn_of_mean(self.column)
+        codes.refuse_mean(self.column)
         self.source = self._source(self.column.name)
         changed_params = [name for dim in dims for name in self._changed_by(dim)]
         for name in (name for name in changed_params if changed_params.count(name) > 1):

@@ -8,14 +8,16 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from distlab._base import units
+from distlab._base.codes import find_code
 from distlab._base.intervals import EXTREMES, Interval
-from distlab._outputs import limits
+from distlab._outputs import limits, verdicts
 
 if TYPE_CHECKING:
     from numpy.typing import ArrayLike
 
     from distlab._base.descriptors import Column
     from distlab._outputs.results import Sweep
+    from distlab._outputs.run import Run
 
 
 # If a sweep has more than this many points per point shown, compute statistics only for the shown points.
@@ -32,11 +34,18 @@ def choice_text(codes: ArrayLike, names: Sequence[str]) -> str:
     return ", ".join(f"{count} {name}" for name, count in zip(labels, counts, strict=True))
 
 
+def name_of_run(run: Run, column: Column) -> str:
+    """Return the word for a run's code or verdict."""
+    code_column = run.column(find_code(column) or column.name)
+    return choice_text(run[code_column.name], code_column.choices)
+
+
 def named(sweep: Sweep, name: str, points: Iterable[int]) -> list[str] | None:
     """Return the names of a column's choices at these points, or None if the column holds numbers."""
     column = sweep.column(name)
     if not column.choices:
         return None
+    column = sweep.column(find_code(column) or name)
     codes = sweep._singles(column.name).reshape(sweep.points, sweep.reps)
     # Many points have the same codes, and share their text.
     patterns = [row.tobytes() for row in np.sort(codes[list(points)].astype(float), axis=1)]
@@ -92,6 +101,9 @@ def texts(
     column = units.in_percent(column) if percent else column
     estimates = np.stack([stats[key].reshape(-1)[points] for key in Interval._fields], axis=-1)
     formatted = [text(Interval(*estimate), column, unit=unit) for estimate in estimates.tolist()]
+    if column.is_verdict:
+        is_undecided = np.isnan(verdicts.share_of_decided(sweep, column)).reshape(-1)
+        return ["unknown" if is_undecided[p] else cell for p, cell in zip(points, formatted, strict=True)]
     return [
         f"∞ (sample mean {cell})" if has_infinite_mean[point] else cell
         for point, cell in zip(points, formatted, strict=True)

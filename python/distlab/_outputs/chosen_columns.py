@@ -44,8 +44,11 @@ def tabulate_run(run: Run, names: Sequence[str], further_names: Container[str] =
     _check_names(run, names, further_names)
     values: dict[str, object] = {}
     for name in names:
-        choices = None if name in further_names else run.column(name).choices
-        values[name] = [cells.choice_text(run[name], choices) if choices else float(run[name])]
+        if name in further_names or not run.column(name).choices:
+            values[name] = [float(run[name])]
+        else:
+            texts = [cells.name_of_run(run, run.column(name))]
+            values[name] = export.make_words(texts) if run.column(name).is_verdict else texts
     return _make_frame(run, values, warned.make_export_columns(run.warnings, 1))
 
 
@@ -72,11 +75,11 @@ def _check_names(result: Run | Sweep, names: Sequence[object], further_names: Co
         raise UnknownNameError("\n".join(dict.fromkeys(messages)))
 
 
-def _combine_runs(sweep: Sweep, name: str) -> Array | list[str]:
-    """Return the mean at each point. A code has no mean, so it gets a text such as "3 yes, 1 no"."""
+def _combine_runs(sweep: Sweep, name: str) -> object:
+    """Return the mean at each point. A code or a verdict gets a text instead, such as "3 yes, 1 no"."""
     texts = cells.named(sweep, name, range(sweep.points))
     if texts is not None:
-        return texts
+        return export.make_words(texts) if sweep.column(name).is_verdict else texts
     return np.ravel(sweep.mean(name))
 
 

@@ -122,21 +122,18 @@ class Comparison(Stored, Explainable):
             add_version(state)
         version = state.pop("stored")["version"]
         self.__dict__.update(state, _cache={})
+        if self._a.dtype.names != tuple(self.model.columns.names):
+            from distlab._stored.verdicts import upgrade_comparison
+
+            vars(self).update(upgrade_comparison(state, self.model.metrics))
         columns, there = self.model.columns, self._a.dtype.names
         origin = Origin(self.model, version, "a pickled comparison").after(self.origin)
-        derived = origin.derivable(there)
         origin.metrics += dict.fromkeys(
-            c.metric for c in columns if c.name not in (*there, *derived) and c.metric not in origin.metrics
+            c.metric for c in columns if c.name not in there and c.metric not in origin.metrics
         )
         dtype = np.dtype([(name, np.float64) for name in columns.names])
         every = (fitted(array, dtype, base=np.nan) for array in (self._a, self._b, *self._points))
         self._a, self._b, *points = every
-        for name, code in derived.items():
-            choices = self.model.column(code).choices
-            for runs, point in zip((self._a, self._b), points, strict=True):
-                runs[name] = codes.outcomes(runs[code], choices) if choices else runs[code]
-                with np.errstate(invalid="ignore"):
-                    point[name] = np.nansum(runs[name], axis=-1) / (~np.isnan(runs[name])).sum(axis=-1)
         self._points, self.origin = tuple(points), origin or None
 
     def field(self, name):
@@ -169,7 +166,7 @@ class Comparison(Stored, Explainable):
         """The values of the baseline (shape ``shape[1:]``) and of the variants (shape ``shape``) for a
         column."""
         name = self.column(column).name
-        codes.warn_of_mean(self.column(name))
+        codes.refuse_mean(self.column(name))
         base, value = self._sides(name, Sweep.mean) if "." in name else (p[name] for p in self._points)
         return base.copy(), value.copy()
 

@@ -82,9 +82,9 @@ def group_by_design(sweep: Sweep, points: Sequence[int]) -> dict[str, list[int]]
 
 
 def _format_verdicts(verdicts: Array) -> str:
-    """Summarise the verdicts of a point's runs. One "no" refutes a design, even if the other runs pass."""
-    word = "no" if (verdicts == 0).any() else "yes"
-    count = np.count_nonzero(verdicts == (word == "yes"))
+    """Summarise the `verdict_code` of a point's runs. One "no" refutes a design, even if the others pass."""
+    word, code = ("no", 1) if (verdicts == 1).any() else ("yes", 0)
+    count = np.count_nonzero(verdicts == code)
     if count == 0:
         return "unknown"
     return word if count == verdicts.size else f"{word} ({count} of {verdicts.size})"
@@ -96,7 +96,7 @@ def format_column(result: Run | Sweep, name: str) -> list[str]:
     if name == bottleneck.RESOURCE:
         return bottleneck.describe(result)
     if name in codes.VERDICTS:
-        return [_format_verdicts(runs[name]) for runs in bottleneck.list_good_runs(result)]
+        return [_format_verdicts(runs[codes.CODE]) for runs in bottleneck.list_good_runs(result)]
     if column.choices:
         return [cells.choice_text(runs[name], column.choices) for runs in bottleneck.list_good_runs(result)]
     return [_format_number(value, column) for value in np.ravel(result[name]).tolist()]

@@ -11,6 +11,7 @@ import numpy as np
 from distlab._base import units
 from distlab._base.aliases import Array
 from distlab._base.checks import need, one_of, short
+from distlab._base.codes import CODE, Word, find_code
 from distlab._base.notices import Notice
 from distlab._inputs import dotted
 from distlab._outputs import block, cells, differing, merged, named, varied, warned
@@ -226,7 +227,7 @@ def sweep_frame(sweep, per, columns=None):
         out["rep"] = np.tile(np.arange(reps), sweep.points)
         out |= {name: merged.singles(sweep, name).reshape(-1) for name in names}
     else:
-        some = ((name, merged.column(sweep, name, None, asked=False)) for name in names)
+        some = ((name, merged.column(sweep, name, None)) for name in names)
         for name, five in merged.columns(sweep, None) if asked is None else some:
             mean, low, high = (five[..., k].flatten() for k in range(3))
             out[name] = mean
@@ -269,12 +270,18 @@ def _with_names(sweep, columns, per, results):
         out[name] = values
         choices = sweep.column(name).choices if name in results else None
         if choices and per == "rep":
-            codes, which = np.unique(values, return_inverse=True)
-            texts = [cells.choice_text(code, choices) for code in codes]
+            code_column = sweep.column(find_code(sweep.column(name)) or name)
+            codes, which = np.unique(merged.singles(sweep, code_column.name).ravel(), return_inverse=True)
+            texts = [cells.choice_text(code, code_column.choices) for code in codes]
             out[f"{name}_name"] = [texts[k] for k in which.tolist()]
         elif choices:
             out[f"{name}_name"] = cells.named(sweep, name, range(sweep.points))
     return out
+
+
+def make_words(texts: Sequence[str]) -> object:
+    """Return verdicts in words as a column of a frame, in which only yes is true."""
+    return need("pandas", "sweep").Series([Word(text) for text in texts], dtype=object)
 
 
 def _output_frame(sweep, output):
@@ -299,6 +306,9 @@ def _output_frame(sweep, output):
             known = np.array([*about[name].choices, ""])
             codes = np.asarray(values, float)
             columns[name] = known[np.where(codes >= 0, codes, -1).astype(int)]
+    for name in columns:
+        if name in about and about[name].is_verdict and CODE in columns:
+            columns[name] = make_words(columns[CODE].tolist())
     taken = (columns.keys() & sweep.aux.keys()) - set(sweep.dims)
     places = {f"{name}_given" if name in taken else name: values for name, values in places.items()}
     frame = pandas.DataFrame({dim: values[point] for dim, values in places.items()} | columns)
@@ -363,7 +373,7 @@ def run_frame(run):
             "theory": theory.get(c.name, np.nan),
             "doc": c.doc,
         }
-        | ({"name": cells.choice_text(run.metrics[c.name], c.choices)} if c.choices else {})
+        | ({"name": cells.name_of_run(run, c)} if c.choices else {})
         for c in run.model.columns
     ]
     return make_frame(rows, run.warnings).set_index("column")

@@ -11,6 +11,7 @@ from distlab._base.aliases import Array
 from distlab._base.descriptors import Column
 from distlab._base.word_lists import join_words
 from distlab._outputs.omitted import ROUNDING
+from distlab._outputs.verdicts import share_of_decided
 
 if TYPE_CHECKING:
     from distlab._inputs.model import Model
@@ -29,8 +30,8 @@ class Failure(NamedTuple):
     good: bool  # the column is the share of successes, so the failures are 1 minus it
 
     def amount(self, result: Run | Sweep) -> Array:
-        """How much went wrong in a run, or at each point of a sweep: 0 if nothing did."""
-        value = np.asarray(result[self.column.name], float)
+        """How much went wrong in a run, or at each point of a sweep: 0 if nothing did, NaN if unknown."""
+        value = share_of_decided(result, self.column)
         return np.asarray(1 - value) if self.good else value
 
 

@@ -4,7 +4,7 @@ Files store the names of struct members and of choices. Members can therefore mo
 inserted, and models can gain parameters, metrics, columns and output tables.
 
 Parameters that a file does not have get their default values, and metrics that it does not have are marked as
-not recorded, unless they follow from the code of a verdict. Parts that this version does not know are left
+not recorded, unless they follow from a stored verdict. Parts that this version does not know are left
 out. Both are noted in the Origin of the result.
 A parameter that this version does not know, and that was not at its default value, is an error.
 """
@@ -22,6 +22,7 @@ from distlab._base.aliases import JsonObject
 from distlab._base.descriptors import OWN, Field
 from distlab._base.structs import fitted, packed
 from distlab._base.word_lists import join_words
+from distlab._inputs import dotted
 from distlab._inputs.model import Model
 from distlab._outputs import block
 
@@ -233,32 +234,16 @@ class Origin:
 
     def recorded(self, array: np.ndarray) -> np.ndarray:
         """Rows of metrics."""
+        if array.dtype != self.model.metrics_dtype:
+            from distlab._stored.verdicts import upgrade_rows
+
+            array = upgrade_rows(array, self.model.metrics)
         known, there = self.model.metrics_dtype.names or (), array.dtype.names or ()
         for name in there:
             if name not in known:
                 self._leave(f"metric {name}")
-        out, derived = fitted(array, self.model.metrics_dtype), self.derivable(there)
-        for name, code in derived.items():
-            choices = self.model.metrics[code].choices
-            if choices:
-                values = codes.outcomes(out[code], choices)
-                out[name]["num"], out[name]["den"] = values == 1, ~np.isnan(values)
-            else:
-                out[name] = out[code]
-        self.metrics += [name for name in known if name not in (*there, *derived, *self.metrics)]
-        return out
-
-    def derivable(self, there: Sequence[str]) -> dict[str, str]:
-        """The verdicts that are missing among these metrics, each with the metric from which it follows."""
-        recorded = [name for name in there if name in self.model.metrics and name not in self.metrics]
-        return {
-            name: code
-            for name, code in codes.VERDICTS.items()
-            if name in self.model.metrics
-            and name not in there
-            and code in recorded
-            and self.model.metrics[name].type == "ratio"
-        }
+        self.metrics += [name for name in known if name not in (*there, *self.metrics)]
+        return fitted(array, self.model.metrics_dtype)
 
     def knows(self, output: str) -> bool:
         """Whether this version has the output table; if not, it is noted as left out."""
@@ -269,6 +254,11 @@ class Origin:
     def _cells(self, output: str, array: np.ndarray) -> dict[str, np.ndarray]:
         """The recorded columns of an output, without those that this version does not know."""
         fields = {column.name: column for column in self.model.outputs[output].columns}
+        if codes.CODE in fields or output == dotted.COMPONENTS:
+            from distlab._stored.verdicts import upgrade_components, upgrade_rows
+
+            is_of_components = output == dotted.COMPONENTS
+            array = upgrade_components(array) if is_of_components else upgrade_rows(array, fields.values())
         old, cells = self._names.get("outputs", {}).get(output, {}), {}
         for name in array.dtype.names or ():
             column, strange = array[name], name not in fields and name not in ROW

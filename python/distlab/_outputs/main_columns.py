@@ -13,6 +13,7 @@ from distlab._base.grid import spread
 from distlab._outputs import cells, featured
 from distlab._outputs.leading import CLEAR
 from distlab._outputs.movement import Choice, find_changes
+from distlab._outputs.verdicts import share_of_decided
 
 if TYPE_CHECKING:
     from distlab._inputs.model import Model
@@ -28,8 +29,8 @@ DIMS_MAX = 3  # a table looks for changes along at most this many dimensions
 def main_columns(model: Model, limit: int | None = COLUMNS_SHOWN) -> list[str]:
     """Return the model's headline column, then its metrics in order.
 
-    Only the first histogram is included, as mean and p99. A verdict has two columns, a code and a 0/1 value;
-    only the code is included.
+    Only the first histogram is included, as mean and p99. Of the columns of a verdict, only one is included,
+    which has its word if possible.
     """
     names = [model.headline[1], *model._recorded_columns]
     histograms = 0
@@ -37,7 +38,7 @@ def main_columns(model: Model, limit: int | None = COLUMNS_SHOWN) -> list[str]:
         if metric.type == "histogram":
             histograms += 1
             names += [f"{metric.name}_mean", f"{metric.name}_p99"] if histograms == 1 else []
-        elif codes.VERDICTS.get(metric.name) not in model.metrics.names:
+        elif metric.name != codes.CODE and codes.VERDICTS.get(metric.name) not in model.metrics.names:
             names.append(metric.name)
     return list(dict.fromkeys(names))[:limit]
 
@@ -50,7 +51,8 @@ def list_run_columns(run: Run, limit: int, without: Collection[str] = ()) -> lis
 
     def select(names: Iterable[str]) -> list[str]:
         canonical_names = dict.fromkeys(run.column(name).name for name in names)
-        return [name for name in canonical_names if name not in without and not np.isnan(run[name])]
+        shown = (run.column(name) for name in canonical_names if name not in without)
+        return [column.name for column in shown if not np.isnan(share_of_decided(run, column))]
 
     recorded = run.model._recorded_columns
     if run._is_unchecked:  # it has neither a verdict nor clients
@@ -63,7 +65,7 @@ def list_run_columns(run: Run, limit: int, without: Collection[str] = ()) -> lis
 def _list_usual_columns(sweep: Sweep) -> Iterator[str]:
     """Yield the main columns, skipping those that are 0 or NaN at every point.
 
-    A verdict is replaced by its 0/1 column.
+    A verdict is replaced by its share of the runs.
     """
     part = sweep._at(spread(sweep.points, cells.MANY_POINTS)) if sweep.points > cells.MANY_POINTS else sweep
     for column in map(sweep.column, main_columns(sweep.model, None)):

@@ -92,7 +92,7 @@ def _format_metrics(run: Run, labels: Labels) -> Iterator[str]:
             continue
         name = _make_metric_name("distlab", column.name, column.unit)
         yield _format_header(name, "gauge", column.doc)
-        if column.choices:
+        if column.choices and not column.is_verdict:
             for code, choice in enumerate(column.choices):
                 yield _format_sample(name, _add_label(labels, "state", choice), value in (code, choice))
         else:

@@ -48,12 +48,15 @@ class Metrics(dict):
     def __getitem__(self, name):
         """Return a value.
 
-        A category code is wrapped in a type that warns if it is used as a boolean. The dict itself stores
-        plain floats.
+        A code or a verdict is wrapped in a type that also equals its word. The dict stores plain floats.
         """
         value = super().__getitem__(name)
-        needs_no_wrapper = name not in self._model.columns or type(value) is not float
-        return value if needs_no_wrapper else codes.marked(value, self._model.column(name))
+        if name not in self._model.columns or type(value) is not float:
+            return value
+        column = self._model.column(name)
+        code = codes.find_code(column) or name
+        words = self._model.column(code).choices
+        return codes.Code.of(value, words, super().__getitem__(code)) if words else value
 
     def get(self, name, default=None):
         return self[name] if name in self else default  # noqa: SIM401
@@ -70,7 +73,7 @@ class Metrics(dict):
         return Metrics, (self._model, dict(self))
 
     def __repr__(self):
-        return text_table((n, units.value_text(v, self._model.column(n))) for n, v in self.items())
+        return text_table((n, units.value_text(self[n], self._model.column(n))) for n in self)
 
 
 class Rows(Stored):

@@ -46,7 +46,7 @@ def plot_convergence(
             f"{sweep.model.name}: this plot needs at least 3 repetitions, "
             f"{'but the model is exact' if sweep.model.exact else f'not {sweep.reps}'}"
         )
-    codes.warn_of_mean(about)
+    codes.refuse_mean(about)
     place = _point(sweep, name, point)
     counts = np.unique(np.geomspace(2, sweep.reps, CONVERGENCE_POINTS).round().astype(int))
     what, is_extreme = units.column_title(about), limits.is_extreme(sweep, about)

@@ -12,6 +12,7 @@ from distlab._base.aliases import Array
 from distlab._outputs import failures, merged, omitted
 from distlab._outputs.results import Sweep
 from distlab._outputs.run import Run
+from distlab._outputs.verdicts import share_of_decided
 from distlab._plots import designs, readings
 from distlab._plots.content import Content
 from distlab._plots.painter import LOSSY
@@ -23,7 +24,7 @@ NEARLY_ALL = 0.9  # a share that stays above this has an axis that does not star
 
 
 def _failure_amounts(results: Sequence[Sweep | Run], name: str, good: bool = False) -> Array:
-    values = np.concatenate([np.ravel(result[name]) for result in results])
+    values = np.concatenate([np.ravel(share_of_decided(result, result.column(name))) for result in results])
     return np.asarray(np.nan_to_num(1 - values if good else values))
 
 

@@ -12,6 +12,7 @@ from distlab._base.descriptors import Column
 from distlab._base.style import Picture
 from distlab._outputs import failures, omitted
 from distlab._outputs.run import Run
+from distlab._outputs.verdicts import share_of_decided
 from distlab._plots import cumulative, over_time, panel_values, percentages, run_titles, scales, warning_marks
 from distlab._plots.marks import HARM, mark_faults
 from distlab._plots.request import Request
@@ -135,7 +136,7 @@ def _bar_columns(run: Run, is_bare: bool) -> tuple[list[Column], list[Column]]:
     if is_bare and not (failure_columns or headline.choices) and math.isfinite(run[headline.name]):
         main = headline
     bar_columns = [c for c in run.model.columns if (c.unit, c.display) == (main.unit, main.display)]
-    bar_columns = [c for c in bar_columns if math.isfinite(run.metrics[c.name]) and not c.choices]
+    bar_columns = [c for c in bar_columns if math.isfinite(share_of_decided(run, c)) and not c.choices]
     bar_columns = [
         c
         for c in bar_columns

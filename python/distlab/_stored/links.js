@@ -6,6 +6,8 @@ export const LINK_STAMP = "@RELEASE@";
 const UNSTAMPED = "0.5.0";
 /** In format 1 of the playground, a queue of 0 had no limit. Now it has no waiting room. */
 const QUEUE_OF_ZERO = /((?:^|[\s,;(.])queue\s*=\s*)0+(?:\.0*)?(?=\s*(?:$|[,;)]))/g;
+/** Up to UNSTAMPED, a zero also stood for None where it is refused today. */
+const ZERO = /^0+(\.0*)? *[a-z]*$/i;
 /** @type {Assignment} Stands for the faults that a host may add. */
 const HOST_CRASH = ["faults", "kind=crash, node=0, time=0"];
 
@@ -18,6 +20,7 @@ const OLD_PACE = /\bclient_rate\b/g;
  * @typedef {object} ReleaseTable
  * @property {{release: string, model: string, name: string, before: string, places: string[]}[]} changes
  * @property {{model: string, name: string, place: string, text: string | null}[]} holders
+ * @property {string[]} zeros the parameters that refuse 0, as "model.name"
  */
 /** @typedef {(model: string, settings: Assignment[]) => Promise<string[] | null>} IdleFinder */
 
@@ -92,6 +95,7 @@ export class OldDefaults {
   constructor(table, release, findIdle) {
     this.changes = table.changes.filter((change) => isLaterRelease(change.release, release));
     this.holders = table.holders;
+    this.zeros = new Set(table.zeros);
     this.findIdle = findIdle;
   }
 
@@ -158,6 +162,7 @@ export class OldDefaults {
    * @type {(model: string, name: string, text: string, defaults: Map<string, string>) => Promise<string>}
    */
   async restoreValue(model, name, text, defaults) {
+    if (this.zeros.has(`${model}.${name}`) && ZERO.test(text)) return "none";
     const holders = this.holders.filter((holder) => holder.model === model);
     const place = holders.find((holder) => holder.name === name)?.place;
     if (place || name.endsWith(".model")) return this.restoreSetup(text, place ?? "component");

@@ -27,6 +27,7 @@ Reader = Callable[[Settings], Point]
 
 SUBJECT = "subject"  # the place of a model that runs alone, but under the faults of a campaign or search
 CRASH = ("faults", "kind=crash, node=0, time=0")  # stands for the faults that a host may add
+ZERO = r"0+(\.0*)? *[a-zA-Z]*"  # up to 0.5.0, it also stood for None where it is refused today
 REFUSALS = (ValueError, TypeError, KeyError)
 
 
@@ -113,7 +114,8 @@ def describe_for_pages() -> JsonObject:
         for model in (models() if changes else ())
         for name, field in list_holders(model).items()
     ]
-    return {"changes": changes, "holders": holders}
+    zeros = [f"{model.name}.{f.name}" for model in models() for f in model.fields if f.refuses_zero]
+    return {"changes": changes, "holders": holders, "zeros": zeros}
 
 
 def list_holders(model: Model) -> dict[str, Field]:
@@ -159,6 +161,8 @@ def _leave_out(settings: Settings, names: Collection[str]) -> Settings:
 
 def _restore_value(model: Model, name: str, text: str, release: str, defaults: Mapping[str, str]) -> str:
     """Restore the defaults within a value: those of an inner model, and those of the cells of a table."""
+    if name in model.fields and model.field(name).refuses_zero and re.fullmatch(ZERO, text):
+        return "none"
     holders = list_holders(model)
     name = name.removesuffix("+")
     if name in holders:

@@ -10,7 +10,8 @@
 - Up to 0.4.0, the sweep of a cluster has the key `written` instead of `own`; see the module `clusters`.
 - Up to 0.5.0, a file does not say which version wrote it, and neither does a pickled study or scene.
   A result lacks `chosen` and `preset`, so only the values that differ from the defaults count as chosen.
-  Its `client_rate` is today's `client_pace`; see the module `client_rate`.
+  Its `client_rate` is today's `client_pace`; see the module `client_rate`. Its verdicts are codes with 0
+  for yes; see the module `verdicts`.
 """
 
 from __future__ import annotations

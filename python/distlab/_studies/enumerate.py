@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, SupportsIndex
 import numpy as np
 
 from distlab import _core
-from distlab._base import codes, notices, units
+from distlab._base import notices, units
 from distlab._base.aliases import Array
 from distlab._base.checks import check_budget, check_seed, integer, plural
 from distlab._diagnostics.collect import check_warnings
@@ -98,9 +98,15 @@ class Enumeration(OneRow):
         return self.weights.size
 
     def expect(self, column: str) -> float:
-        """The exact expectation of a column, SI units; NaN when the column is NaN in some run."""
-        codes.warn_of_mean(self.model.column(column))
-        return math.fsum(self.weights * self._values(self.model.column(column).name))
+        """The exact expectation of a column, SI units; NaN when the column is NaN in some run.
+
+        Of a code such as ``broken``, it is the code of all runs, or NaN if they differ.
+        """
+        about = self.model.column(column)
+        values = self._values(about.name)
+        if about.choices and not about.is_verdict:
+            return float(values[0]) if (values == values[0]).all() else math.nan
+        return math.fsum(self.weights * values)
 
     def _values(self, name: str) -> Array:
         return self._counted[name] if name in self.model.counters else self.metrics[name]

@@ -32,7 +32,7 @@ def _print_sweep(sweep: Sweep, names: list[str], form: str, asked: bool) -> None
         _print_designs(sweep)
         return
     dims, shape = list(sweep.dims), tuple(sweep.shape)
-    stats = {n: merged.column(sweep, n, None, asked=asked and form != "table") for n in names}
+    stats = {n: merged.column(sweep, n, None) for n in names}
     settings = {n: varied.at(sweep, n, np.arange(sweep.points)) for n in varied.of_design(sweep)}
     head = [f"{dim}_given" if dim in names else dim for dim in dims]
     head += [f"{n}_given" if n in sweep.model.columns else n for n in settings]

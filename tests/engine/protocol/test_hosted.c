@@ -31,7 +31,7 @@ static int invalid(host x, const char *workload, const char *options, const char
     int count = 0;
     open_host(&x, workload, options);
     outcome o = simulate(&x, settings, NULL, 0, reps);
-    for (size_t k = 0; k < reps; k++) count += metrics_of(&o, k)->valid != DLAB_VERDICT_YES;
+    for (size_t k = 0; k < reps; k++) count += metrics_of(&o, k)->verdict_code != DLAB_VERDICT_YES;
     drop(&o);
     close_host(&x);
     return count;
@@ -44,7 +44,7 @@ static void echo_takes_two_messages_and_one_round_trip(void **unused)
     open_host(&x, "echo", NULL);
     outcome o = simulate(&x, "delay=10ms, duration=4, heal_time=1", NULL, ALL, 1);
     const hosted_metrics *m = metrics_of(&o, 0);
-    assert_int_equal(m->valid, DLAB_VERDICT_YES);
+    assert_int_equal(m->verdict_code, DLAB_VERDICT_YES);
     assert_true(m->availability.num == m->availability.den && m->stuck == 0);
     assert_float_equal(dlab_histogram_mean(&m->latency), 20e6, 1);
     assert_float_equal(m->throughput, 3 / (0.03 + 0.02), 6); /* three clients think 30 ms and wait 20 ms */
@@ -80,7 +80,7 @@ static void an_operation_needs_both_of_its_messages(void **unused)
     drop(&o);
     x.bug = SILENT;
     o = simulate(&x, "duration=1", NULL, 0, 1);
-    assert_true(metrics_of(&o, 0)->stuck == 1 && metrics_of(&o, 0)->valid == DLAB_VERDICT_UNKNOWN);
+    assert_true(metrics_of(&o, 0)->stuck == 1 && metrics_of(&o, 0)->verdict_code == DLAB_VERDICT_UNKNOWN);
     drop(&o);
     x.bug = FORGETS;
     o = simulate(&x, "duration=1", NULL, 0, 1);
@@ -101,7 +101,7 @@ static void a_reply_waits_for_the_disk(void **unused)
     outcome o = simulate(
         &x, "nodes=1, clients=1, client_pace=1e7, delay=1ms, fsync=10ms, duration=20ms, heal_time=20ms",
         "kind=crash, node=0, time=15ms, duration=1ms", ALL, 1);
-    assert_int_equal(metrics_of(&o, 0)->valid, DLAB_VERDICT_YES);
+    assert_int_equal(metrics_of(&o, 0)->verdict_code, DLAB_VERDICT_YES);
     const dlab_buffer *trace = &o.sweep.outputs[TABLE_TRACE].rows;
     assert_string_equal(
         story(x.h, (const void *)trace->rows, trace->count, true),
@@ -151,7 +151,7 @@ static void a_crash_keeps_only_what_was_durable(void **unused)
         snprintf(settings, sizeof settings,
                  "nodes=1, client_pace=1e5, delay=1ms, fsync=10ms, duration=20ms%s", cases[k].more);
         outcome o = simulate(&x, settings, cases[k].fault, 0, 1);
-        if (metrics_of(&o, 0)->valid != (cases[k].kept ? DLAB_VERDICT_YES : DLAB_VERDICT_NO))
+        if (metrics_of(&o, 0)->verdict_code != (cases[k].kept ? DLAB_VERDICT_YES : DLAB_VERDICT_NO))
             fail_msg("case %zu", k);
         assert_true(x.restarts == 1 && x.empty_disks == !cases[k].kept);
         drop(&o);
@@ -173,7 +173,7 @@ static void a_crash_between_two_writes_of_a_step_keeps_the_first(void **unused)
     (void)unused;
     x.h = dlab_hosted_open(&(dlab_hosted_host){ .arg = found, .step = writes_twice }, &x.err);
     outcome o = simulate(&x, "nodes=1, fsync=10ms", "kind=crash, node=0, time=15ms, duration=1ms", 0, 1);
-    assert_int_equal(metrics_of(&o, 0)->valid, DLAB_VERDICT_YES);
+    assert_int_equal(metrics_of(&o, 0)->verdict_code, DLAB_VERDICT_YES);
     assert_string_equal(found, "first");
     drop(&o);
     close_host(&x);
@@ -249,7 +249,7 @@ static void an_invariant_ends_the_run(void **unused)
     open_host(&x, "g-counter", NULL);
     outcome o = simulate(&x, "duration=100", NULL, ALL, 1);
     const hosted_metrics *m = metrics_of(&o, 0);
-    assert_true(m->valid == DLAB_VERDICT_NO && m->invariants.violations == 1 && m->broken_at < 5);
+    assert_true(m->verdict_code == DLAB_VERDICT_NO && m->invariants.violations == 1 && m->broken_at < 5);
     assert_int_equal(m->invariants.broken, BROKEN_INVARIANT);
     assert_string_equal(dlab_hosted_outcome_of(x.h)->why, "The invariant small_counts was violated.");
     drop(&o);
@@ -319,7 +319,7 @@ static void an_error_of_the_host_ends_the_run(void **unused)
     assert_int_equal(dlab_hosted_send(x.h, 0, "{}", 2), DLAB_EINVAL);
     x.fails_at = 0;
     outcome o = simulate(&x, "duration=1", NULL, 0, 1);
-    assert_int_equal(metrics_of(&o, 0)->valid, DLAB_VERDICT_YES);
+    assert_int_equal(metrics_of(&o, 0)->verdict_code, DLAB_VERDICT_YES);
     drop(&o);
     close_host(&x);
 }

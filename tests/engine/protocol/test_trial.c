@@ -154,7 +154,7 @@ static void a_quiet_trial_measures_what_is_known(void **state)
     s->params.warmup = 1;
     s->params.duration = 100;
     play(s);
-    assert_int_equal(s->metrics.linearizable, DLAB_VERDICT_YES);
+    assert_int_equal(s->metrics.verdict_code, DLAB_VERDICT_YES);
     assert_int_equal(s->violations.violations, 0);
     assert_int_equal(s->violations.broken, 0);
     assert_true(isnan(s->metrics.broken_at));
@@ -176,7 +176,7 @@ static void a_server_that_forgets_breaks_its_invariant(void **state)
         s->desk.forgets = forgets != 0;
         s->params.rates = (dlab_fault_rates){ .crash_rate = 2, .restart = distribution_from("20ms") };
         play(s);
-        assert_int_equal(s->metrics.linearizable, forgets ? DLAB_VERDICT_NO : DLAB_VERDICT_YES);
+        assert_int_equal(s->metrics.verdict_code, forgets ? DLAB_VERDICT_NO : DLAB_VERDICT_YES);
         assert_int_equal(s->violations.violations, forgets);
         assert_int_equal(s->violations.broken, forgets ? LINEARIZABLE + 1 : 0);
         assert_true(s->metrics.success_ratio.num < s->metrics.success_ratio.den);
@@ -193,7 +193,7 @@ static void nonlinearizable_history_is_no_violation_unless_guaranteed(void **sta
     s->params.rates = (dlab_fault_rates){ .crash_rate = 2, .restart = distribution_from("20ms") };
     s->trial.linearizable = -1;
     play(s);
-    assert_int_equal(s->metrics.linearizable, DLAB_VERDICT_NO);
+    assert_int_equal(s->metrics.verdict_code, DLAB_VERDICT_NO);
     assert_int_equal(s->violations.violations, 0);
     end(s);
 }
@@ -206,7 +206,7 @@ static void a_server_that_stays_silent_is_stuck(void **state)
     s->desk.stays_silent = true;
     s->params.rates = (dlab_fault_rates){ .crash_rate = 2, .restart = distribution_from("20ms") };
     play(s);
-    assert_int_equal(s->metrics.linearizable, DLAB_VERDICT_YES);
+    assert_int_equal(s->metrics.verdict_code, DLAB_VERDICT_YES);
     assert_int_equal(s->metrics.stuck, 1);
     assert_int_equal(s->violations.broken, PROGRESS + 1);
     assert_true(s->metrics.broken_at > 6.9);

@@ -12,6 +12,8 @@ import re
 import shlex
 import sys
 import zipfile
+from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -43,6 +45,10 @@ CORRECTED = {
     "consensus.raft": "fingerprint|^/choices|/tables/|/series/|latency|throughput|messages|bytes|commits|"
     "back_offs|downtime|unavailability|stuck|violations|broken",
 }
+SHARES_OF_YES = {
+    "is_linearizable", "is_valid", "is_safe", "is_confirmed", "serializable", "strict_serializable",
+    "gate_passed",
+}  # fmt: skip
 
 
 def is_corrected(name: str, place: str) -> bool:
@@ -67,6 +73,29 @@ def same_formula(old: Any, new: Any) -> bool:
         return False
 
 
+def map_cells(cells: Any, convert: Callable[[Any], Any]) -> Any:
+    return [map_cells(cell, convert) for cell in cells] if isinstance(cells, list) else convert(cells)
+
+
+def is_yes(code: str | int) -> str | bool:
+    """The verdict of a code. A metric is the text of a float, and the cell of a table an integer."""
+    return repr(float(code == "0.0")) if isinstance(code, str) else code == 0
+
+
+def with_todays_verdicts(old: dict[str, Any], new: dict[str, Any]) -> dict[str, Any]:
+    """The columns of a release, whose verdicts were codes with 0 for yes, and whose shares could be NaN."""
+    old = dict(old)
+    for name in old.keys() & SHARES_OF_YES:
+        old[name] = map_cells(old[name], lambda cell: "0.0" if cell == "nan" else cell)
+    if "verdict_code" in new and "verdict_code" not in old:
+        for name in old.keys() & {"linearizable", "valid", "verdict"}:
+            old["verdict_code"] = old[name]
+            old[name] = map_cells(old[name], is_yes)
+    if {"service", "name", "value"} <= old.keys():  # the table of components has a row for each metric
+        old["name"] = map_cells(old["name"], partial(re.sub, "'(linearizable|valid)'", "'verdict_code'"))
+    return old
+
+
 def lost(old: Any, new: Any, place: str = "") -> list[str]:
     """Where new does not say what old said; a dict may have more keys."""
     if place.endswith("/recipe"):  # a model may put its parameters in another order, and a line has a stamp
@@ -75,6 +104,7 @@ def lost(old: Any, new: Any, place: str = "") -> list[str]:
         stated = {f"{change.name}={change.before}" for change in CHANGES if change.model in new}
         new = [word for word in new if word in old or word not in stated]
     if isinstance(old, dict) and isinstance(new, dict):
+        old = with_todays_verdicts(old, new)
         return [line for key in old for line in lost(old[key], new.get(key, "nothing"), f"{place}/{key}")]
     if isinstance(old, list) and isinstance(new, list) and len(old) == len(new):
         return [
@@ -223,6 +253,8 @@ def test_a_model_keeps_its_names(name: str) -> None:
         there = {row["name"]: row for row in new_rows}
         for old in old_rows:
             new = there[old["name"]]
+            if (old["type"], new["type"]) == ("choice", "bool"):  # a verdict; see _stored/verdicts.py
+                new = there["verdict_code"]
             assert (new["type"], new.get("unit")) == (old["type"], old.get("unit"))
             assert new.get("default") == old.get("default") or (name, old["name"]) in changed_defaults
             if new.get("off") != old.get("off"):  # it may become optional, with a number that was refused

@@ -114,7 +114,7 @@ def test_intervals_agree_with_scipy_and_the_campaign():
     assert found.values[found.keys.index(found.key)] == min(found.values)
     for limit, verdict, number in ((0.7, "pass", 0), (found.value, "undecided", 1), (0.9, "fail", 2)):
         how = {"fault": "error_probability=0.2", "worse": "lower", "bound": limit, "runs": 10}
-        assert dl.sweep("lab.fault_campaign", subject=SMALL, **how, reps=1).array["verdict"] == number
+        assert dl.sweep("lab.fault_campaign", subject=SMALL, **how, reps=1).array["verdict_code"] == number
         assert own(f"success_ratio >= {limit}").verdict == verdict
 
 

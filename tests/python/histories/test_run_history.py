@@ -44,7 +44,7 @@ def test_the_checker_agrees_with_the_run() -> None:
     assert good.history.check_linearizable("cas_register", fail="mismatch").valid is True
     slow = {"r": 1, "w": 1, "read_repair": "none", "delay": "exponential(10ms)", "client_pace": 500}
     bad = dl.run(STORE, keep="history", seed=1, **slow)
-    assert bad.linearizable == 1 and dl.check_linearizable(bad.history).valid is False
+    assert bad.linearizable == "no" and dl.check_linearizable(bad.history).valid is False
     assert bad.history.check_sequential(seconds=0.001).valid in (False, None)
 
 
@@ -74,7 +74,7 @@ def test_the_table_of_the_isolation_model_is_a_history_with_the_same_verdicts(pa
     history = dl.History.from_array(run.tables["history"])
     assert history.to_jsonl() == run.history.to_jsonl() and len(history) == 60
     names = run.model.field("level")["choices"]
-    verdicts = {names[row["level"]]: row["verdict"] == 0 for row in run.tables["levels"]}
+    verdicts = {names[row["level"]]: bool(row["verdict"]) for row in run.tables["levels"]}
     for level in ("read_committed", "snapshot_isolation", "serializable"):
         assert history.check_isolation(level).valid == verdicts[level]
     assert verdicts["read_committed"] and not verdicts["serializable"]

@@ -81,7 +81,6 @@ def settled(driver, act):
     wait(driver, f"{ready} > {before}")
 
 
-@pytest.mark.filterwarnings("ignore:.* is a code")
 @pytest.mark.parametrize("model", MODELS, ids=lambda model: model.name)
 def test_the_same_bits(page, model):
     sizes = SMALL.keys() - model._stored_words

@@ -22,7 +22,7 @@ RAFT: Any = {"nodes": 3, "duration": 1, "clients": 2, "client_pace": 50}
 def test_a_choice_is_shown_by_its_name(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
     pytest.importorskip("pandas", reason="optional: pandas is not installed")
     run = dl.run("consensus.raft", **RAFT)
-    assert run["linearizable"] == 0  # programs compare the number
+    assert run["linearizable"] == 1  # programs compare the number
     assert "linearizable  yes" in " ".join(repr(run.metrics).split("\n")).replace(
         "    ", "  "
     ) or "yes" in repr(run.metrics)
@@ -34,7 +34,7 @@ def test_a_choice_is_shown_by_its_name(capsys: pytest.CaptureFixture[str], tmp_p
     assert list(sweep.frame()["broken_name"]) == ["none"] * 4
     assert list(sweep.frame(per="point")["linearizable_name"]) == ["yes", "yes"]
     assert "yes" in sweep._repr_html_() or "linearizable" not in sweep._repr_html_()
-    assert sweep.dataset["linearizable"].attrs["flag_meanings"] == "yes no unknown"
+    assert sweep.dataset["verdict_code"].attrs["flag_meanings"] == "yes no unknown"
 
 
 def test_runs_that_differ_in_a_choice_are_counted() -> None:

@@ -142,7 +142,7 @@ def test_the_gate_and_a_campaign_judge_the_quantile_of_all_runs():
     assert "largest of 10 runs" in largest.measured()
     how = {"subject": "batch.dag", "fault": "workers*=1.5", "worse": "higher", "bound": 3600, "runs": 10}
     run = dl.run("lab.fault_campaign", **how, metric="makespan_p99")
-    assert run.treated == pytest.approx(p99.value) and np.isnan(run.is_confirmed)
+    assert run.treated == pytest.approx(p99.value) and run.verdict == "inconclusive"
     run = dl.run("lab.fault_campaign", **how, metric="makespan_max")
     assert (run.treated, run.is_confirmed) == (largest.value, 1)
 
@@ -156,7 +156,7 @@ def test_the_gate_and_a_campaign_take_no_hit_for_no_proof():
     assert dl.readiness_gate(system, lines=lines, threads=1, reps=300).verdict == "pass"
     how = {"subject": system, "fault": fault, "metric": "loss", "worse": "higher"}
     for limit in ("bound", "tolerance"):
-        assert np.isnan(dl.run("lab.fault_campaign", **how, **{limit: 0.01}).is_confirmed)
+        assert dl.run("lab.fault_campaign", **how, **{limit: 0.01}).verdict == "inconclusive"
         assert dl.run("lab.fault_campaign", **how, **{limit: 0.01}, runs=300).is_confirmed == 1
         assert dl.run("lab.fault_campaign", **how, **{limit: 0}).is_confirmed == 1
 
@@ -194,9 +194,9 @@ def test_the_runs_needed_decide_an_inconclusive_campaign(asked):
     how, decided = {"subject": subject, "fault": "arrival_rate*=1.25", **asked}, []
     for seed in range(10):
         first = dl.run("lab.fault_campaign", **how, runs=4, seed=seed)
-        if np.isnan(first.is_confirmed):
+        if first.verdict == "inconclusive":
             second = dl.run("lab.fault_campaign", **how, runs=int(first.runs_needed), seed=seed)
-            decided.append(not np.isnan(second.is_confirmed))
+            decided.append(second.verdict in ("holds", "refuted"))
     assert len(decided) >= 5 and np.mean(decided) >= 0.75, decided
 
 

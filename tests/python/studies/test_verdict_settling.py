@@ -150,7 +150,7 @@ def campaign(fault, metric="latency_mean"):
 def test_a_campaign_does_not_confirm_a_lasting_overload():
     with pytest.warns(dl.SettlingWarning, match="arrival_rate.=3 is inconclusive"):
         found = campaign("arrival_rate*=3")
-    assert math.isnan(found.is_confirmed) and math.isnan(found.runs_needed)
+    assert found.verdict == "inconclusive" and math.isnan(found.runs_needed)
 
 
 @pytest.mark.parametrize(

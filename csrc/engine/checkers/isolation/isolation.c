@@ -290,7 +290,8 @@ static void sum_up(dlab_isolation_result *r)
         r->level[k].verdict = r->passed >> k & 1   ? DLAB_VERDICT_YES
                               : r->failed >> k & 1 ? DLAB_VERDICT_NO
                                                    : DLAB_VERDICT_UNKNOWN;
-        if (!(r->passed >> k & 1)) continue;
+        r->level[k].holds = r->level[k].verdict == DLAB_VERDICT_YES;
+        if (!r->level[k].holds) continue;
         r->strongest &= ~dlab_isolation_implied(k) | 1u << k;
         r->undecided &= ~dlab_isolation_forbidden(k);
     }

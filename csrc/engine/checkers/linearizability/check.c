@@ -280,6 +280,7 @@ int dlab_check_history(const dlab_history *history, const dlab_check_options *op
         if (result->verdict == DLAB_VERDICT_UNKNOWN) result->reason = "memory budget";
         return DLAB_OK;
     }
+    result->holds = own.code == DLAB_OK && result->verdict == DLAB_VERDICT_YES;
     if (own.code == DLAB_OK) return DLAB_OK;
     dlab_check_result_free(result);
     return dlab_fail(err, own.code, "%s", own.text);

@@ -104,6 +104,7 @@ static void count(dlab_session_result *result, uint32_t asked)
         r->verdict = r->violations > 0 ? DLAB_VERDICT_NO
                      : r->judged > 0   ? DLAB_VERDICT_YES
                                        : DLAB_VERDICT_UNKNOWN;
+        r->holds = r->verdict == DLAB_VERDICT_YES;
     }
     for (size_t i = 0; i < result->count; i++) {
         result->asked[i] &= asked;

@@ -57,7 +57,7 @@ typedef struct hosted_params {
 int64_t dlab_hosted_client_count(const hosted_params *params);
 
 typedef struct hosted_metrics {
-    int32_t valid;
+    int32_t verdict_code;
     int64_t violated;
     dlab_ratio availability, success_ratio;
     double throughput;
@@ -71,6 +71,7 @@ typedef struct hosted_metrics {
     double broken_at;
     dlab_violations invariants;
     dlab_ratio is_valid;
+    bool valid;
 } hosted_metrics;
 
 typedef struct history_row {

@@ -70,11 +70,13 @@ static const dlab_field violation_fields[] = {
 
 #define PER_OPERATION .max = INFINITY, .may_be_nan = true
 static const dlab_field metric_fields[] = {
-    DLAB_FIELD(hosted_metrics, is_valid, DLAB_MEASURED_SHARE, .label = "Valid runs (%)",
-               .doc = "1 if all invariants held and the workload accepts what clients saw, 0 if not; NaN if "
-                      "they saw too little."),
-    DLAB_FIELD(hosted_metrics, valid, .choices = DLAB_NAMES(DLAB_VERDICTS), .label = "Validity verdict",
-               .doc = "The verdict of `is_valid` as a code: 0 yes, 1 no, 2 unknown."),
+    DLAB_FIELD(hosted_metrics, is_valid, DLAB_VERDICT, .label = "Valid runs (%)",
+               .doc = "1 if all invariants held and the workload accepts what clients saw, otherwise 0."),
+    DLAB_FIELD(hosted_metrics, valid, DLAB_VERDICT, .label = "Validity verdict",
+               .doc = "Whether every run is valid."),
+    DLAB_FIELD(hosted_metrics, verdict_code, .choices = DLAB_NAMES(DLAB_VERDICTS),
+               .label = "Verdict as a code",
+               .doc = "The answer behind `valid`; unknown if clients saw too little."),
     DLAB_FIELD(hosted_metrics, violated, .max = 1, .label = "Invalid runs (%)",
                .doc = "1 if the run is not valid, so its mean is the fraction of such runs."),
     DLAB_FIELD(hosted_metrics, availability, DLAB_MEASURED_SHARE,

@@ -348,10 +348,10 @@ static void measure(dlab_hosted *hosted, const dlab_world *world)
         unanswered |= client->state != 0 && run->clients[i].final;
     }
     metrics->operations -= run->follow_ups;
-    metrics->valid = hosted->outcome.valid;
-    metrics->is_valid =
-        (dlab_ratio){ metrics->valid == DLAB_VERDICT_YES, metrics->valid != DLAB_VERDICT_UNKNOWN };
-    metrics->violated = metrics->valid == DLAB_VERDICT_NO;
+    metrics->verdict_code = hosted->outcome.valid;
+    metrics->valid = metrics->verdict_code == DLAB_VERDICT_YES;
+    metrics->is_valid = (dlab_ratio){ metrics->valid, metrics->verdict_code != DLAB_VERDICT_UNKNOWN };
+    metrics->violated = metrics->verdict_code == DLAB_VERDICT_NO;
     const double served = measure_requests(hosted);
     metrics->throughput = seconds > 0 ? served / seconds : 0;
     metrics->messages = hosted->workload_run.client_messages + hosted->workload_run.server_messages;

@@ -497,6 +497,7 @@ int dlab_searched_conclude(dlab_searched *searched, dlab_schedule_search *search
         return copy_error(searched, err);
     if (found->verdict == DLAB_VERDICT_NO) return DLAB_OK;
     found->verdict = DLAB_VERDICT_UNKNOWN;
+    found->holds = false;
     found->limit = searched->host_failed ? DLAB_EXPLORER_LIMIT_STOPPED : DLAB_EXPLORER_LIMIT_MEMORY;
     return DLAB_OK;
 }

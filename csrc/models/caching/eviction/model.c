@@ -47,7 +47,7 @@ static const dlab_field param_fields[] = {
     DLAB_FIELD(params, capacity, .dflt = 1000, .min = 1, .max = 1e10, .low = 10, .high = 1e4,
                .log_scale = true, .when = "not memory", .label = "Cache capacity in keys",
                .doc = "Number of keys that the cache holds."),
-    DLAB_FIELD(params, memory, .unit = "byte", DLAB_OFF(0), .min = 1, .max = 1e15, .low = 1e5, .high = 1e9,
+    DLAB_FIELD(params, memory, .unit = "byte", DLAB_NO_LIMIT, .min = 1, .max = 1e15, .low = 1e5, .high = 1e9,
                .log_scale = true, .when = "object_size or requests.size", .label = "Cache memory",
                .doc = "Bytes that the cache holds, for objects with sizes."),
     DLAB_FIELD(params, ttl, .unit = "s", DLAB_OFF(INFINITY), .dflt = INFINITY, .min = 1e-6, .max = 1e9,

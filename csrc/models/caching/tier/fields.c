@@ -41,7 +41,7 @@ const dlab_field dlab_tier_fields[] = {
                .label = "Sticky clients",
                .doc = "Each client always uses the same edge. Otherwise each request goes to a random one."),
     DLAB_FIELD(
-        fields_params, timeout, DLAB_TIMER, DLAB_OFF(0), .low = 0.05, .high = 5,
+        fields_params, timeout, DLAB_TIMER, DLAB_NO_LIMIT, .low = 0.05, .high = 5,
         .doc = "A later reply counts as failed, and with cache_aside it is not cached. The work goes on."),
     DLAB_FIELD(fields_params, pattern, .choices = DLAB_NAMES(DLAB_TIER_PATTERNS), .group = "Pattern",
                .label = "Caching pattern",
@@ -69,7 +69,7 @@ const dlab_field dlab_tier_fields[] = {
     DLAB_FIELD(
         fields_params, version_check, .when = "upon write_rate and result.races",
         .doc = "A cache refuses values that are older than its entry, or than the tombstone of a delete."),
-    DLAB_FIELD(fields_params, ttl, .is_assumption = true, SECONDS, DLAB_OFF(0), .dflt = 60, .low = 1,
+    DLAB_FIELD(fields_params, ttl, .is_assumption = true, SECONDS, DLAB_NO_LIMIT, .dflt = 60, .low = 1,
                .high = 600, .group = "Expiry",
                .doc = "Time to live: an entry expires this long after it was stored."),
     DLAB_FIELD(fields_params, ttl_jitter, DLAB_SHARE, .high = 0.5, .when = EXPIRES,
@@ -87,7 +87,7 @@ const dlab_field dlab_tier_fields[] = {
                       "a mean of this many fetch times."),
     DLAB_FIELD(fields_params, coalesce, .when = "not lease", .label = "Request coalescing", .on = "true",
                .doc = "Single flight: a miss waits for a fetch of its key that is under way."),
-    DLAB_FIELD(fields_params, lock_timeout, DLAB_TIMER, DLAB_OFF(0), .low = 0.1, .high = 10,
+    DLAB_FIELD(fields_params, lock_timeout, DLAB_TIMER, DLAB_NO_LIMIT, .low = 0.1, .high = 10,
                .when = "coalesce or lease",
                .doc = "A request that has waited this long for another one's fetch goes on by itself."),
     DLAB_FIELD(

@@ -47,7 +47,9 @@ typedef struct metrics {
 } metrics;
 
 typedef struct levels_row {
-    int32_t level, verdict, anomaly;
+    int32_t level;
+    bool verdict;
+    int32_t verdict_code, anomaly;
 } levels_row;
 
 typedef struct cycles_row {

@@ -112,7 +112,7 @@ static const dlab_when conditions[] = {
       .doc = "Cases of " term ": " meaning "." },
 #define METRIC(m, ...) DLAB_FIELD(metrics, m, __VA_ARGS__)
 static const dlab_field metric_fields[] = {
-    METRIC(passed, DLAB_MEASURED_SHARE, .label = "Histories that pass",
+    METRIC(passed, DLAB_VERDICT, .label = "Histories that pass",
            .doc = "Share of the histories that satisfy `level`."),
     METRIC(undecided, DLAB_MEASURED_SHARE, .label = "Undecided histories",
            .doc = "Share of the histories whose verdict on `level` is unknown."),
@@ -141,8 +141,9 @@ static const char *const refuting_names[] = { "none", DLAB_ANOMALIES(ANOMALY_NAM
 static const dlab_field levels_columns[] = {
     DLAB_FIELD(levels_row, level, .choices = level_names, .label = "Isolation level",
                .doc = "Isolation level."),
-    DLAB_FIELD(levels_row, verdict, .choices = DLAB_NAMES(DLAB_VERDICTS),
-               .doc = "Whether the history satisfies it."),
+    DLAB_FIELD(levels_row, verdict, DLAB_VERDICT, .doc = "Whether the history was shown to satisfy it."),
+    DLAB_FIELD(levels_row, verdict_code, .choices = DLAB_NAMES(DLAB_VERDICTS), .label = "Verdict as a code",
+               .doc = "The answer behind `verdict`."),
     DLAB_FIELD(levels_row, anomaly, .choices = refuting_names, .label = "Refuting anomaly",
                .doc = "Anomaly that refutes it."),
     DLAB_END,
@@ -206,6 +207,7 @@ const dlab_model dlab_check_isolation = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "check.isolation",
+    .results_version = 1,
     .headline = "x=clients:1:30 y=g2_item by=store:read_committed|snapshot_isolation|serializable reps=10",
     .essentials = "store level transaction_count clients keys planted",
     .varying = varying,

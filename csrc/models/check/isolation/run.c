@@ -39,8 +39,9 @@ static void emit_history(const dlab_history *h, dlab_ctx *ctx)
 static void emit_verdicts(const dlab_isolation_result *r, dlab_ctx *ctx)
 {
     for (int32_t k = 0; k < DLAB_ISOLATION_COUNT && dlab_wants(ctx, LEVELS_TABLE); k++)
-        (void)dlab_emit(ctx, LEVELS_TABLE,
-                        &(levels_row){ k, r->level[k].verdict, r->level[k].witness.anomaly + 1 });
+        (void)dlab_emit(
+            ctx, LEVELS_TABLE,
+            &(levels_row){ k, r->level[k].holds, r->level[k].verdict, r->level[k].witness.anomaly + 1 });
     for (int32_t a = 0; a < DLAB_ANOMALY_COUNT && dlab_wants(ctx, CYCLES_TABLE); a++)
         for (uint32_t k = 0; k < r->anomaly[a].witness.count; k++) {
             const dlab_dependency *e = &r->anomaly[a].witness.edges[k];

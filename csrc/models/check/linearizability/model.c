@@ -68,9 +68,9 @@ static const dlab_when conditions[] = {
 };
 
 static const dlab_field metric_fields[] = {
-    DLAB_FIELD(metrics, linearizable, DLAB_MEASURED_SHARE, .label = "Histories that pass",
-               .doc = "Share of decided histories that pass."),
-    DLAB_FIELD(metrics, is_linearizable, DLAB_MEASURED_SHARE, .label = "Linearizable histories",
+    DLAB_FIELD(metrics, linearizable, DLAB_VERDICT, .label = "Histories that pass",
+               .doc = "Share of the histories that pass; an undecided one does not."),
+    DLAB_FIELD(metrics, is_linearizable, DLAB_VERDICT, .label = "Linearizable histories",
                .doc = "The same share, under the name that it has in the models of stores."),
     DLAB_FIELD(metrics, undecided, DLAB_MEASURED_SHARE, .label = "Undecided histories",
                .doc = "Share of histories whose verdict is unknown."),
@@ -147,6 +147,7 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
 const dlab_model dlab_check_linearizability = {
     DLAB_DESCRIPTOR,
     .name = "check.linearizability",
+    .results_version = 1,
     .headline = "x=bug_rate:0:0.02 y=linearizable by=ops:100|300|1000 explain=false reps=200",
     .essentials = "generator ops clients bug_rate crash_fraction criterion",
     .varying = DLAB_WHENS(DLAB_WHEN("planted", "bug_rate")),

@@ -325,11 +325,11 @@ static int look(progress *g, bool last)
     } else if (estimate_effect(g, f)) {
         return g->ctx->err.code;
     }
-    f->verdict = bounded ? against_bound(g, alpha) : against_control(g);
-    if (f->violating_runs > 0) f->verdict = DLAB_FINDING_REFUTED;
-    if (f->verdict == DLAB_FINDING_REFUTED) return DLAB_OK;
-    if (f->undefined_runs > 0) f->verdict = DLAB_FINDING_INCONCLUSIVE;
-    else if (twins && !g->differed && *x->fault != '\0') f->verdict = DLAB_FINDING_UNTESTED;
+    f->verdict_code = bounded ? against_bound(g, alpha) : against_control(g);
+    if (f->violating_runs > 0) f->verdict_code = DLAB_FINDING_REFUTED;
+    if (f->verdict_code == DLAB_FINDING_REFUTED) return DLAB_OK;
+    if (f->undefined_runs > 0) f->verdict_code = DLAB_FINDING_INCONCLUSIVE;
+    else if (twins && !g->differed && *x->fault != '\0') f->verdict_code = DLAB_FINDING_UNTESTED;
     return DLAB_OK;
 }
 
@@ -367,7 +367,7 @@ static void estimate_size(const progress *g, dlab_finding *f)
     }
     const dlab_hypothesis *h = g->x->hypothesis;
     const bool decides = h->tolerance == 0 && !isfinite(h->bound) && f->runs_needed > runs && !g->unsettled;
-    if (f->verdict == DLAB_FINDING_INCONCLUSIVE && !isfinite(p->planned_effect) && !decides)
+    if (f->verdict_code == DLAB_FINDING_INCONCLUSIVE && !isfinite(p->planned_effect) && !decides)
         f->runs_needed = ceil(runs * deciding_factor(g));
     f->requests_needed = f->runs_needed * per_run;
     f->duration_needed = f->requests_needed / (p->blast_radius * p->traffic);
@@ -427,7 +427,7 @@ static int confirm_fault(dlab_experiment *x, int64_t runs, dlab_ctx *ctx)
                 dlab_tested_metric_value(&x->metric, &without))
             return DLAB_OK;
     }
-    x->finding.verdict = DLAB_FINDING_UNTESTED;
+    x->finding.verdict_code = DLAB_FINDING_UNTESTED;
     return DLAB_OK;
 }
 
@@ -446,20 +446,20 @@ static int conduct(progress *g)
         const bool aborts = done < runs && seen > h->abort_effect * scale(g);
         if (!aborts && done * looks / runs == (done - 1) * looks / runs) continue;
         if (dlab_step(ctx, LOOK_STEPS) || look(g, aborts || done == runs)) return ctx->err.code;
-        if (aborts && x->finding.violating_runs == 0) x->finding.verdict = DLAB_FINDING_ABORTED;
-        if (aborts || x->finding.verdict == DLAB_FINDING_REFUTED || (x->peeks && x->significant)) break;
+        if (aborts && x->finding.violating_runs == 0) x->finding.verdict_code = DLAB_FINDING_ABORTED;
+        if (aborts || x->finding.verdict_code == DLAB_FINDING_REFUTED || (x->peeks && x->significant)) break;
     }
-    if (x->finding.verdict == DLAB_FINDING_HOLDS && !g->about_runs) {
+    if (x->finding.verdict_code == DLAB_FINDING_HOLDS && !g->about_runs) {
         g->unsettled = dlab_campaign_is_unsettled(&g->trends, x->fault, ctx);
         if (g->lasting && !g->unsettled)
             dlab_campaign_warn_of_untested(g->treated.runs, g->treated.group.last_count, x->fault, ctx);
     }
     if (ctx->err.code != DLAB_OK) return ctx->err.code;
-    if (g->unsettled) x->finding.verdict = DLAB_FINDING_INCONCLUSIVE;
+    if (g->unsettled) x->finding.verdict_code = DLAB_FINDING_INCONCLUSIVE;
     sum_up(g, &x->finding);
     const dlab_finding *f = &x->finding;
-    const bool quiet =
-        f->verdict == DLAB_FINDING_HOLDS || (f->verdict == DLAB_FINDING_INCONCLUSIVE && f->effect == 0);
+    const bool quiet = f->verdict_code == DLAB_FINDING_HOLDS ||
+                       (f->verdict_code == DLAB_FINDING_INCONCLUSIVE && f->effect == 0);
     if (quiet && x->procedure->control != DLAB_CONTROL_TWIN && *x->fault != '\0')
         return confirm_fault(x, g->treated.runs, ctx);
     return DLAB_OK;

@@ -70,7 +70,8 @@ const dlab_gate_item *dlab_gate_items(int32_t gate);
 /* The result of one experiment. */
 typedef struct dlab_finding {
     double effect, effect_lower, effect_upper, p_value, baseline, treated;
-    int32_t verdict;
+    bool verdict;
+    int32_t verdict_code; /* DLAB_FINDING_* */
     int64_t treated_runs, control_runs, undefined_runs, violating_runs;
     double unseen, exposed, harmed, elapsed, runs_needed, requests_needed, duration_needed;
     double yearly_loss, payoff;

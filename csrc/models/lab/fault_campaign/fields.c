@@ -140,7 +140,8 @@ const dlab_field dlab_finding_fields[] = {
                .doc = "Lower limit of the confidence interval of the effect."),
     DLAB_FIELD(dlab_finding, effect_upper, ANY, .label = "Effect, upper confidence limit",
                .doc = "Upper limit of that interval."),
-    DLAB_FIELD(dlab_finding, verdict, .choices = DLAB_NAMES(DLAB_FINDINGS),
+    DLAB_FIELD(dlab_finding, verdict, DLAB_VERDICT, .doc = "Whether the hypothesis was tested and holds."),
+    DLAB_FIELD(dlab_finding, verdict_code, .choices = DLAB_NAMES(DLAB_FINDINGS), .label = "Verdict as a code",
                .doc = "Result for the hypothesis; untested if the fault changed neither events nor metric of "
                       "any twin."),
     DLAB_FIELD(dlab_finding, p_value, DLAB_MEASURED_SHARE, .label = "Two-sided p-value (0 to 1)",

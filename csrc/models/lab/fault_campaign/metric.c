@@ -148,6 +148,7 @@ double dlab_tested_metric_value(const dlab_tested_metric *m, const dlab_setup_re
     dlab_layout one;
     one.count = 1;
     one.fields[0] = m->field;
+    one.fields[0].is_verdict = false; /* two runs that have decided nothing do not confirm a hypothesis */
     if (row == NULL) return NAN;
     return dlab_column_value(&one, &m->column, row, m->table < 0 ? result->buckets : result->cells[m->table]);
 }

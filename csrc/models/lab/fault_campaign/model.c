@@ -40,9 +40,8 @@ static const dlab_field param_fields[] = {
 
 static const dlab_field metric_fields[] = {
     DLAB_GROUP(metrics, first, dlab_finding_fields),
-    DLAB_FIELD(metrics, is_confirmed, DLAB_MEASURED_SHARE, .label = "Hypothesis confirmed",
-               .doc = "1 if the hypothesis of the first experiment holds, 0 if it was refuted or the "
-                      "experiment aborted; NaN if it is inconclusive or untested."),
+    DLAB_FIELD(metrics, is_confirmed, DLAB_VERDICT, .label = "Hypothesis confirmed",
+               .doc = "1 if the hypothesis of the first experiment holds, otherwise 0."),
     DLAB_FIELD(metrics, significant, DLAB_MEASURED_SHARE, .label = "Significant experiments",
                .doc = "Share of the experiments with a significant effect: the power, or in an A/A test the "
                       "false alarms."),
@@ -52,7 +51,7 @@ static const dlab_field metric_fields[] = {
                .doc = "Share of the experiments that were aborted."),
     DLAB_FIELD(metrics, gate_score, DLAB_MEASURED_SHARE,
                .doc = "Weighted share of the hypotheses that hold."),
-    DLAB_FIELD(metrics, gate_passed, DLAB_MEASURED_SHARE, .label = "Designs that pass the gate",
+    DLAB_FIELD(metrics, gate_passed, DLAB_VERDICT, .label = "Designs that pass the gate",
                .doc = "Share of the designs that pass the gate."),
     DLAB_FIELD(metrics, total_harmed, .min = -INFINITY, .max = INFINITY, .may_be_nan = true,
                .label = "Requests harmed in all experiments", .doc = "Sum of `harmed` over all experiments."),

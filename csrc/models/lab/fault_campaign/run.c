@@ -81,16 +81,18 @@ static void run_cell(dlab_experiment *x, void *arg)
     campaign *c = arg;
     const dlab_finding *f = &x->finding;
     if (dlab_experiment_run(x, c->ctx)) return;
+    x->finding.verdict = f->verdict_code == DLAB_FINDING_HOLDS;
     if (x->design == 0 && x->number == 0) {
-        const bool open = f->verdict == DLAB_FINDING_INCONCLUSIVE || f->verdict == DLAB_FINDING_UNTESTED;
+        const bool open =
+            f->verdict_code == DLAB_FINDING_INCONCLUSIVE || f->verdict_code == DLAB_FINDING_UNTESTED;
         c->m->first = *f;
-        c->m->is_confirmed = (dlab_ratio){ f->verdict == DLAB_FINDING_HOLDS, !open };
+        c->m->is_confirmed = (dlab_ratio){ f->verdict, !open };
     }
     dlab_ratio_add(&c->m->significant, x->significant, 1);
-    dlab_ratio_add(&c->m->refuted, f->verdict == DLAB_FINDING_REFUTED, 1);
-    dlab_ratio_add(&c->m->aborted, f->verdict == DLAB_FINDING_ABORTED, 1);
-    dlab_ratio_add(&c->score, f->verdict == DLAB_FINDING_HOLDS, x->weight);
-    c->blockers += x->required && f->verdict != DLAB_FINDING_HOLDS;
+    dlab_ratio_add(&c->m->refuted, f->verdict_code == DLAB_FINDING_REFUTED, 1);
+    dlab_ratio_add(&c->m->aborted, f->verdict_code == DLAB_FINDING_ABORTED, 1);
+    dlab_ratio_add(&c->score, f->verdict, x->weight);
+    c->blockers += x->required && !f->verdict;
     c->m->total_harmed += f->harmed;
     const matrix_row row = { .design = x->design,
                              .experiment = x->number,

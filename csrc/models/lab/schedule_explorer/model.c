@@ -55,7 +55,8 @@ static const dlab_when conditions[] = {
 };
 
 typedef struct metrics {
-    int32_t verdict;
+    bool verdict;
+    int32_t verdict_code;
     int64_t states, generated, runs, longest, failing_states;
     double runs_to_failure, schedule_length, found_length, coverage, collision;
     dlab_ratio failure_ratio;
@@ -70,11 +71,13 @@ static const dlab_field metric_fields[] = {
                .label = "Schedules to the first violation",
                .doc =
                    "Number of schedules up to the first one that violates an invariant; NaN if none does."),
-    DLAB_FIELD(metrics, is_safe, DLAB_MEASURED_SHARE, .label = "Searches that prove safety",
-               .doc = "1 if no schedule violates an invariant, 0 if one does; NaN if none was found but not "
-                      "every schedule was tried."),
-    DLAB_FIELD(metrics, verdict, .choices = verdicts, .label = "Safety verdict",
-               .doc = "The verdict of `is_safe` as a code: 0 yes, 1 no, 2 unknown."),
+    DLAB_FIELD(metrics, is_safe, DLAB_VERDICT, .label = "Searches that prove safety",
+               .doc = "1 if every schedule was tried and none violates an invariant, otherwise 0."),
+    DLAB_FIELD(metrics, verdict, DLAB_VERDICT, .label = "Safety verdict",
+               .doc = "Whether every search proves safety."),
+    DLAB_FIELD(metrics, verdict_code, .choices = verdicts, .label = "Verdict as a code",
+               .doc = "The answer behind `verdict`; unknown if no violation was found, but not every "
+                      "schedule was tried."),
     DLAB_FIELD(metrics, states, DLAB_COUNTED, .label = "Distinct states reached",
                .doc = "Number of different states that were reached."),
     DLAB_FIELD(metrics, generated, DLAB_COUNTED, .label = "States reached, with repeats",
@@ -173,7 +176,8 @@ static double count_all(const dlab_exploration *like, dlab_ctx *ctx)
 static void measure(const dlab_exploration *x, metrics *m, dlab_ctx *ctx)
 {
     const bool found = x->verdict == DLAB_VERDICT_NO, by_runs = x->strategy >= DLAB_STRATEGY_RANDOM;
-    m->verdict = x->verdict;
+    m->verdict_code = x->verdict;
+    m->verdict = x->verdict == DLAB_VERDICT_YES;
     m->is_safe = (dlab_ratio){ x->verdict == DLAB_VERDICT_YES, x->verdict != DLAB_VERDICT_UNKNOWN };
     m->states = (int64_t)x->distinct;
     m->generated = (int64_t)x->generated;
@@ -261,6 +265,7 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
 const dlab_model dlab_lab_schedule_explorer = {
     DLAB_DESCRIPTOR,
     .name = "lab.schedule_explorer",
+    .results_version = 1,
     .headline = "x=head_start:0:8 y=runs_to_failure by=strategy:random|pct system=threads system_bug=order "
                 "processes=2 steps=12 constraints=1 depth=1 reps=40",
     .essentials = "system system_bug strategy processes runs_max depth",

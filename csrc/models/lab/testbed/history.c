@@ -62,6 +62,7 @@ static bool must_stop(void *ctx, uint64_t states)
 int dlab_testbed_history_check(testbed *bed)
 {
     dlab_ctx *ctx = bed->ctx;
+    bed->metrics->verdict_code = DLAB_VERDICT_UNKNOWN;
     /* Writes alone are always linearizable, even if all are lost, so they get no verdict. */
     if (!bed->params->check_history || !bed->has_read) return DLAB_OK;
     const dlab_check_options options = { .specification = DLAB_SPECIFICATION_REGISTER,
@@ -75,7 +76,8 @@ int dlab_testbed_history_check(testbed *bed)
         dlab_check_history(&bed->history, &options, ctx->arena.memory, &result, &ctx->err))
         return ctx->err.code;
     const bool is_decided = result.verdict != DLAB_VERDICT_UNKNOWN;
-    bed->metrics->is_linearizable = (dlab_ratio){ result.verdict == DLAB_VERDICT_YES, is_decided };
+    bed->metrics->verdict_code = result.verdict;
+    bed->metrics->is_linearizable = (dlab_ratio){ result.holds, is_decided };
     dlab_check_result_free(&result);
     dlab_happened(ctx, "check_history", !is_decided,
                   "the history was too long to check within the memory budget");

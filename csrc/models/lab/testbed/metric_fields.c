@@ -1,4 +1,6 @@
 /* The metrics of lab.testbed. */
+#include <distlab/check.h>
+
 #include "engine/protocol/driver.h"
 #include "models/lab/testbed/columns.h"
 #include "models/lab/testbed/testbed.h"
@@ -66,9 +68,12 @@ const dlab_field dlab_testbed_metric_fields[] = {
     LATENCY(dlab_testbed_metrics),
     LOST(dlab_testbed_metrics),
     STALE(dlab_testbed_metrics),
-    METRIC(is_linearizable, DLAB_MEASURED_SHARE, .label = "Linearizable runs (%)",
-           .doc = "1 if the history that clients saw is linearizable, 0 if not; NaN if it was not checked, "
-                  "or no read succeeded."),
+    METRIC(is_linearizable, DLAB_VERDICT, .label = "Linearizable runs (%)",
+           .doc = "1 if the history that clients saw was checked, has a successful read, and is "
+                  "linearizable; otherwise 0."),
+    METRIC(verdict_code, .choices = DLAB_NAMES(DLAB_VERDICTS), .label = "Verdict as a code",
+           .doc = "The answer behind `is_linearizable`; unknown if the history was not checked, or no read "
+                  "succeeded."),
     METRIC(bottleneck, .choices = dlab_testbed_bottlenecks, .label = "Bottleneck",
            .doc = "Resource for which requests wait longest; none if no resource holds them up."),
     METRIC(bottleneck_node, .choices = machine_numbers, .group = "Details", .label = "Busiest machine",

@@ -43,7 +43,8 @@ typedef struct dlab_testbed_metrics {
     dlab_histogram latency;
     double lost;
     dlab_ratio stale_fraction, is_linearizable;
-    int32_t bottleneck; /* DLAB_RESOURCE_* plus 1; 0: none */
+    int32_t verdict_code; /* DLAB_VERDICT_* */
+    int32_t bottleneck;   /* DLAB_RESOURCE_* plus 1; 0: none */
     int32_t bottleneck_node;
     double utilisation, offered;
     dlab_histogram read_latency, write_latency;

@@ -76,7 +76,7 @@ const dlab_field dlab_event_store_fields[] = {
     DLAB_FIELD(fields_params, read_source, .choices = DLAB_NAMES(EVENT_STORE_READS),
                .doc = "What answers a read: a projection at once, a projection once it has the user's "
                       "version, or the stream itself."),
-    DLAB_FIELD(fields_params, wait_limit, DLAB_TIMER, DLAB_OFF(0), .low = 0.01, .high = 10,
+    DLAB_FIELD(fields_params, wait_limit, DLAB_TIMER, DLAB_NO_LIMIT, .low = 0.01, .high = 10,
                .label = "Longest wait for a version",
                .doc = "Longest wait for a version; then the read gets what is there. None: no limit."),
 

@@ -369,7 +369,7 @@ const dlab_model dlab_replication_causal_store = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "replication.causal_store",
-    .results_version = 1,
+    .results_version = 2,
     .headline = "x=think_time:0.001:0.5 y=overtaken by=mode:eventual|causal check_history=false reps=6",
     .failures = "violations orphans overtaken causal read_your_writes 1-success_ratio",
     .essentials = "mode dependency sites delay think_time arrival_rate",

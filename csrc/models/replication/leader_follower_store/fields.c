@@ -37,8 +37,8 @@ const dlab_field dlab_leader_follower_store_fields[] = {
                .doc = "What is confirmed. memory: the leader has the write in memory; local: the leader has "
                       "it on disk; received, flushed, applied: followers have it too, in memory, on disk or "
                       "visible to reads. The first two wait for no follower, whatever ack says."),
-    DLAB_FIELD(dlab_leader_follower_store_params, ack_timeout, DLAB_TIMER, .dflt = 0, DLAB_OFF(0), .low = 0.1,
-               .high = 10, .label = "Acknowledgement timeout",
+    DLAB_FIELD(dlab_leader_follower_store_params, ack_timeout, DLAB_TIMER, .dflt = 0, DLAB_NO_LIMIT,
+               .low = 0.1, .high = 10, .label = "Acknowledgement timeout",
                .doc = "Time after which the leader acknowledges writes without its followers, until one has "
                       "caught up. None: writes wait without a limit."),
     DLAB_FIELD(dlab_leader_follower_store_params, early_reads, .label = "Reads of unacknowledged writes",

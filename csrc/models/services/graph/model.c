@@ -8,6 +8,7 @@
 #include <math.h>
 #include <stdio.h>
 
+#include <distlab/check.h>
 #include <distlab/closed_forms.h>
 #include <distlab/guarantee.h>
 #include <distlab/scalability.h>
@@ -156,6 +157,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
         graph.skip = DLAB_TRIAL_JOBS - 1; /* nothing is measured */
     }
     graph.end_to_end = &m->end_to_end;
+    m->end_to_end.verdict_code = DLAB_VERDICT_UNKNOWN;
     graph.oldest_fallback = &m->oldest_fallback;
     /* The components do not know that their load changes. */
     if (graph.system != NULL && dlab_metric_is_transient(ctx->model, "latency", p, ctx->pool))

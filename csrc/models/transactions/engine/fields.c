@@ -206,10 +206,10 @@ const dlab_field dlab_engine_metric_fields[] = {
            .doc = "Share of the rows read that missed a write committed before the attempt began; with "
                   "`uncertainty`, before the first attempt."),
     METRIC(
-        serializable, DLAB_MEASURED_SHARE, .label = "Serializable histories",
+        serializable, DLAB_VERDICT, .label = "Serializable histories",
         .doc =
             "Share of the histories that are serializable: one for a workload, one for each interleaving."),
-    METRIC(strict_serializable, DLAB_MEASURED_SHARE, .label = "Strictly serializable histories",
+    METRIC(strict_serializable, DLAB_VERDICT, .label = "Strictly serializable histories",
            .doc = "Share of the histories that are serializable in an order that keeps real time. Each "
                   "attempt counts as a transaction, so a retry that keeps its `uncertainty` window can "
                   "break this order without counting as a stale read."),

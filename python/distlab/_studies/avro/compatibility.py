@@ -73,6 +73,10 @@ class SchemaReport:
         mode = mode_of(mode)
         return [version.version for version in self.versions if mode not in version.modes]
 
+    def __bool__(self) -> bool:
+        """Whether a registry in its default mode, backward, accepts every version, and the input is clear."""
+        return not self.rejected() and not self.doubts
+
     def to_dict(self) -> JsonObject:
         """Everything, for JSON."""
         return {

@@ -26,6 +26,7 @@ from distlab._markup import markup
 from distlab._markup.markup import escape
 from distlab._outputs import cells, limits
 from distlab._outputs.theory import reasons, sentences
+from distlab._outputs.verdicts import share_of_decided
 from distlab._outputs.warned import compute_marks, format_marks, select_visible
 from distlab._pages import cores, twin
 from distlab._plots import quantity
@@ -171,7 +172,7 @@ def numbers_html(sweep: Sweep) -> str:
     for column in shown:
         column = units.in_percent(cells.fit_column(sweep, column.name, [0]))
         name, scale = column.name, units.field_factor(column)
-        if not column.choices and math.isnan(sweep.mean(name)):
+        if not column.choices and math.isnan(share_of_decided(sweep, column)):
             missing += 1
             continue
         form, text = (

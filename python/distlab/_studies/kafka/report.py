@@ -13,6 +13,7 @@ import numpy as np
 from distlab._base import intervals, units
 from distlab._base.aliases import Array, FilePath
 from distlab._base.checks import one_of
+from distlab._base.codes import Word
 from distlab._base.descriptors import Column
 from distlab._base.files import write_text
 from distlab._markup import reading
@@ -136,7 +137,7 @@ class KafkaWhatIf(Judged):
     @property
     def verdict(self) -> str:
         """As in WhatIf, but "undecided" if a file had no settings."""
-        return "undecided" if self._blank else super().verdict
+        return Word("undecided") if self._blank else super().verdict
 
     def _measurements(self) -> Measurements:
         names = {MEASURED.get(f) for f in self.failures} | {

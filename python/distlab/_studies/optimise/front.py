@@ -93,6 +93,9 @@ class ParetoFront(HasWarnings):
         """Whether there is a point at which the intervals of all goals are on the right side."""
         return any(point.holds for point in self.points)
 
+    def __bool__(self) -> bool:
+        return self.confirmed
+
     def __len__(self) -> int:
         return len(self.points)
 

@@ -162,7 +162,7 @@ class Optimum(HasWarnings):
         return report.picture(self, ax, slide)
 
     def __bool__(self) -> bool:
-        return self.found
+        return self.confirmed
 
     def __str__(self) -> str:
         return report.make_report(self).text()

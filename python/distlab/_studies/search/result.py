@@ -10,6 +10,7 @@ import numpy as np
 from distlab import _core
 from distlab._base import units
 from distlab._base.aliases import Axes
+from distlab._base.codes import Word
 from distlab._base.release import RELEASE
 from distlab._diagnostics.studies import HasWarnings, format_warnings
 from distlab._inputs.choices import COIN, Choices, stamp_choices
@@ -292,7 +293,11 @@ class ScheduleSearch(HasWarnings):
     @property
     def verdict(self) -> str:
         """The conclusion and the answer in its first sentence; then what was tried, left out and ignored."""
-        return f"{self.conclusion.capitalize()}: {' '.join(self._sentences())}"
+        return Word(f"{self.conclusion.capitalize()}: {' '.join(self._sentences())}", bool(self))
+
+    def __bool__(self) -> bool:
+        """Whether the search has proved its scope. Finding nothing in some schedules is not enough."""
+        return bool(self.holds)
 
     def _sentences(self) -> list[str]:
         needs_scope = self.holds is not False and self.strategy != REPLAY  # a violation needs no scope

@@ -156,7 +156,7 @@ class Sensitivity(HasWarnings):
         belonged to a service.
         """
         description = self.sweep.model.column(column)
-        codes.warn_of_mean(description)
+        codes.refuse_mean(description)
         scale = None if scale is None else one_of("scale", scale, scales.SCALES)
         other = Sensitivity(self._study, description.name, scale)
         other.warnings = self.warnings

@@ -122,6 +122,9 @@ class Solution(HasWarnings):
     def __str__(self) -> str:
         return report.of(self).text()
 
+    def __bool__(self) -> bool:
+        return bool(self.confirmed)
+
     def __repr__(self) -> str:
         reached = units.value_text(self.reached, self.model.column(self.column), 4 if self.model.exact else 3)
         text = f"{report.setting(self)} gives {self.column} = {reached}"
@@ -344,7 +347,7 @@ def _resolved(
     if model.field(vary).type == "distribution":
         vary += dotted.MEAN
     field, name = model.field(vary), model.column(column).name
-    codes.warn_of_mean(model.column(name))
+    codes.refuse_mean(model.column(name))
     if dotted.is_dotted(name):
         named.locate(model, name, plan.rows, plan.pool)
     if field.type not in ("double", "int"):

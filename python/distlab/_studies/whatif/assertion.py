@@ -35,6 +35,7 @@ class Assert(NamedTuple):
     limit: float
 
 
+@codes.with_verdict
 class Answer(NamedTuple):
     """The answer for one variant; low and high are the interval of what was asked about (SI units)."""
 
@@ -78,7 +79,7 @@ def parse(model: HasColumns, text: str, labels: Collection[str]) -> Assert:
         raise unknown(f"{short(text)}: variant", label, labels)
     with naming(repr(text)):
         column = model.column(name)
-        codes.warn_of_mean(column)
+        codes.refuse_mean(column)
         against = AGAINST.fullmatch(limit)
         what, number = _against(model, text, column, against) if against else ("value", None)
         if number is None:

@@ -6,6 +6,7 @@ import math
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, Any
 
+from distlab._base.codes import Word
 from distlab._diagnostics.studies import HasNotices
 from distlab._outputs import merged, tails
 from distlab._outputs.unsettled import length_of
@@ -39,9 +40,16 @@ class Judged(HasNotices):
 
     @property
     def verdict(self) -> str:
-        """The overall verdict: "holds" if every assert holds, "fails" if any fails, else "undecided"."""
+        """The overall verdict: "holds" if every assert holds, "fails" if any fails, else "undecided".
+
+        Like the result itself, the word is true only if there is an assert, and all hold.
+        """
         verdicts = {v.verdict for v in self.verdicts}
-        return "fails" if "fails" in verdicts else "undecided" if "undecided" in verdicts else "holds"
+        word = "fails" if "fails" in verdicts else "undecided" if "undecided" in verdicts else "holds"
+        return Word(word, verdicts == {"holds"})
+
+    def __bool__(self) -> bool:
+        return bool(self.verdict)
 
     @property
     def exit_code(self) -> int:

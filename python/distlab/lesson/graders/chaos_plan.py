@@ -75,7 +75,8 @@ def verdicts(requests: int, abort: float) -> dict[str, float]:
         progress=False,
     )
     names = ("holds", "inconclusive", "refuted", "aborted")
-    return {name: 100 * float(np.mean(campaigns.array["verdict"] == code)) for code, name in enumerate(names)}
+    codes = campaigns.array["verdict_code"]
+    return {name: 100 * float(np.mean(codes == code)) for code, name in enumerate(names)}
 
 
 def grader(radius: float, minutes: float, abort: float) -> Finding:

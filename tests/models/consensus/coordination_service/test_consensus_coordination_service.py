@@ -134,7 +134,7 @@ def test_invariants_hold_while_servers_and_clients_fail(recipe: str, system: str
     assert runs["elections"].sum() > 0
     assert runs["false_expiries"].sum() > 0
     if read == "linearizable":
-        assert set(runs["linearizable"]) == {YES}
+        assert set(runs["verdict_code"]) == {YES}
 
 
 @pytest.mark.parametrize("notify_time", [0, 0.005])
@@ -221,7 +221,7 @@ def test_a_deposed_leader_can_confirm_old_data_but_a_majority_cannot() -> None:
     often = {read: int((runs["stale_fraction"] > 0).sum()) for read, runs in stale.items()}
     assert often["serializable"] > often["sync"] > 0 == often["linearizable"]
     assert all(runs["violations"].sum() == 0 for runs in stale.values())
-    assert set(stale["linearizable"]["linearizable"]) == {YES}
+    assert set(stale["linearizable"]["verdict_code"]) == {YES}
 
 
 def test_a_paused_client_gets_one_event_from_zookeeper_and_every_one_from_etcd() -> None:

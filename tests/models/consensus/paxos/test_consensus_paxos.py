@@ -161,7 +161,7 @@ def test_messages_of_a_steady_leader():
 def test_faults_break_nothing(protocol):
     found = under_faults(50, protocol=protocol)
     assert found["violations"].sum() == 0 and found["throughput"].min() > 0
-    assert found["linearizable"].min() == found["linearizable"].max()
+    assert found["verdict_code"].min() == found["verdict_code"].max()
 
 
 @pytest.mark.parametrize("protocol", ["multi", "cas"])

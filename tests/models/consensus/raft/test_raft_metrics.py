@@ -85,7 +85,7 @@ def certainly_stale(history):
 def test_no_read_of_a_linearizable_history_is_stale_beside_failed_swaps():
     mixed = {"clients": 8, "keys": 1, "cas_fraction": 0.4, "read_fraction": 0.4, "duration": 2}
     found = dl.sweep("consensus.raft", **mixed, reps=10, seed=1, progress=False)
-    assert (found.array["linearizable"] == YES).all() and not found.array["stale_reads"].any()
+    assert (found.array["verdict_code"] == YES).all() and not found.array["stale_reads"].any()
 
 
 def test_stale_reads_are_those_of_the_history():
@@ -100,7 +100,7 @@ def test_stale_reads_are_those_of_the_history():
         least = certainly_stale(history)
         # The order of writes that overlap is in the log, not in the history: rare at this rate.
         assert least <= run.stale_reads <= least + 2
-        assert run.stale_reads == 0 or run.linearizable == NO
+        assert run.stale_reads == 0 or run.verdict_code == NO
         seen += run.stale_reads
     assert seen > 50
 

@@ -7,7 +7,7 @@ from scipy import stats
 import distlab as dl
 
 CAMPAIGN, GRAPH = "lab.fault_campaign", "services.graph"
-VERDICTS = dl.models()[CAMPAIGN].metrics["verdict"]["choices"]
+VERDICTS = dl.models()[CAMPAIGN].metrics["verdict_code"]["choices"]
 REQUESTS = {"test": "requests", "control": "equal"}
 RAFT = "consensus.raft(duration=5, nodes=3)"
 pytestmark = pytest.mark.may_warn("unreached", "unsettled")
@@ -23,7 +23,7 @@ def cells(**given):
 
 
 def verdicts(**given):
-    return [VERDICTS[k] for k in cells(**given)["verdict"]]
+    return [VERDICTS[k] for k in cells(**given)["verdict_code"]]
 
 
 def groups(**given):
@@ -72,7 +72,7 @@ def test_no_errors_in_few_requests_prove_little():
         subject=coins(0, 5), runs=2, test="requests", control="rest", blast_radius=1 / 3, tolerance=0.01
     )
     assert [row["effect_lower"], row["effect_upper"]] == pytest.approx([-0.2775, 0.1611], abs=5e-5)
-    assert VERDICTS[row["verdict"]] == "inconclusive" and (1 - row["unseen"]) ** 2 == pytest.approx(0.05)
+    assert VERDICTS[row["verdict_code"]] == "inconclusive" and (1 - row["unseen"]) ** 2 == pytest.approx(0.05)
 
 
 @pytest.mark.parametrize(
@@ -123,8 +123,8 @@ def test_abort_harm_and_payoff_of_a_total_outage():
     year = 365 * 86400
     outage = {"subject": coins(0), "fault": "error_probability=1", "outage_rate": 3 / year, "effort": 1740}
     whole, cut = cells(**outage, experiments="abort_effect=none; abort_effect=0.5")
-    assert (whole["harmed"], whole["elapsed"], VERDICTS[whole["verdict"]]) == (3000, 60, "refuted")
-    assert (cut["harmed"], cut["elapsed"], VERDICTS[cut["verdict"]]) == (100, 2, "aborted")
+    assert (whole["harmed"], whole["elapsed"], VERDICTS[whole["verdict_code"]]) == (3000, 60, "refuted")
+    assert (cut["harmed"], cut["elapsed"], VERDICTS[cut["verdict_code"]]) == (100, 2, "aborted")
     assert [whole["yearly_loss"], whole["payoff"]] == pytest.approx([3 * 1800, 2 * 3 * 1800])
 
 
@@ -168,7 +168,7 @@ def test_a_planted_weakness_flips_only_its_own_item():
     }  # fmt: skip
     run = dl.run(CAMPAIGN, **given, keep=["matrix", "scores"])
     matrix = run.tables["matrix"].reshape(4, 3)
-    assert (matrix["verdict"] == VERDICTS.index("refuted") * np.eye(4, 3, -1)).all()
+    assert (matrix["verdict_code"] == VERDICTS.index("refuted") * np.eye(4, 3, -1)).all()
     assert run.tables["scores"][["score", "passed"]].tolist() == [
         (1, True),
         (0.5, False),
@@ -185,7 +185,7 @@ def test_a_broken_invariant_refutes_and_its_run_can_be_repeated():
     bare, fenced = cells(
         subject=subject, fault=fault, metric="corrupted", tolerance=1, designs=designs, runs=4
     )
-    assert [VERDICTS[row["verdict"]] for row in (bare, fenced)] == ["refuted", "holds"]
+    assert [VERDICTS[row["verdict_code"]] for row in (bare, fenced)] == ["refuted", "holds"]
     assert dl.run_setup(dl.setup(subject, fault), bare["worst_key"]).metrics["violations"] > 0
 
 
@@ -207,7 +207,7 @@ def test_ties_at_early_looks_are_no_certainty():
 def test_groups_without_variance_get_fishers_test(control, runs, verdict):
     (row,) = cells(subject=coins(0, 1), fault="error_probability=1", control=control, runs=runs)
     assert row["p_value"] == pytest.approx(stats.fisher_exact([[runs, 0], [0, row["control_runs"]]])[1])
-    assert VERDICTS[row["verdict"]] == verdict
+    assert VERDICTS[row["verdict_code"]] == verdict
 
 
 def test_one_planned_effect_gives_no_power_for_several_designs():

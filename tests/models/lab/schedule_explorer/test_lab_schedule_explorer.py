@@ -42,7 +42,7 @@ def test_raft_tells_its_schedule():
     run = dl.run(
         MODEL, system="raft", system_bug="vote_not_persisted", crashes=1, timeouts=2, keep=True, trace=True
     )
-    assert run.verdict == 1
+    assert run.verdict == "no"
     assert len(run.tables["schedule"]) == run.schedule_length == 8
     assert "election safety" in run.trace.text()
 

@@ -162,7 +162,7 @@ def test_a_site_that_is_cut_off_has_an_outage_of_its_own():
 def test_without_writes_or_replies_nothing_is_claimed():
     assert np.isnan(run(read_fraction=1).unavailability)
     dead = run(faults="kind=crash, node=each, at=0")
-    assert np.isnan(dead.is_linearizable)
+    assert dead.is_linearizable == "unknown"
     assert (dead.success_ratio, dead.unavailability) == (0, 3)
 
 

@@ -1,6 +1,5 @@
 """The test bed warns of results that would mislead, and its advice names its own parameters."""
 
-import math
 from typing import Any
 
 import pytest
@@ -79,4 +78,4 @@ def test_writes_alone_get_no_verdict() -> None:
         f"{PRIMARY}(ack=async, heartbeat_interval=0.1, failover_timeout=0.3)", read_fraction=0, faults=CUT
     )
     assert run["lost"] > 0
-    assert math.isnan(run["is_linearizable"])
+    assert run["is_linearizable"] == "unknown"

@@ -145,7 +145,7 @@ def test_what_is_promised_holds_in_a_storm(guarantee: dict[str, Any]) -> None:
     assert not runs["violations"].any() and not runs["lost"].any()
     assert runs["failovers"].mean() > 1
     if guarantee.get("check_history"):
-        assert (runs["linearizable"] == YES).all()
+        assert (runs["verdict_code"] == YES).all()
 
 
 def test_an_asynchronous_store_loses_writes_in_a_storm() -> None:
@@ -316,8 +316,8 @@ def test_readers_may_see_what_is_taken_back() -> None:
     """AFTER_COMMIT in MySQL: the leader shows a write that no follower has, and a failover removes it."""
     store = STORM | {"ack": "any", "read_routing": "leader", "check_history": True, "delay": "20ms"}
     store |= {"read_rate": 500, "crash_rate": 0, "partition": "3s", "failover_timeout": 1}
-    assert (dl.sweep(MODEL, **store).array["linearizable"] == YES).all()
-    assert (dl.sweep(MODEL, **store, early_reads=True).array["linearizable"] != YES).any()
+    assert (dl.sweep(MODEL, **store).array["verdict_code"] == YES).all()
+    assert (dl.sweep(MODEL, **store, early_reads=True).array["verdict_code"] != YES).any()
 
 
 @pytest.mark.exact_rows

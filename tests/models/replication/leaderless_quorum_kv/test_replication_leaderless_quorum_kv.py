@@ -25,7 +25,7 @@ BUSY: dict[str, Any] = {
 def refused(**params: Any) -> tuple[int, int]:
     """Runs whose history is not linearizable, and runs that violate an invariant by it."""
     runs = dl.sweep(MODEL, **BUSY, **params).array
-    return int(np.sum(runs["linearizable"] == NO)), int(runs["violations"].sum())
+    return int(np.sum(runs["verdict_code"] == NO)), int(runs["violations"].sum())
 
 
 @pytest.mark.parametrize(("n", "r", "w"), [(3, 1, 1), (3, 1, 2), (5, 2, 2), (5, 3, 2), (3, 2, 2)])
@@ -125,7 +125,7 @@ def test_the_smallest_history_that_fails() -> None:
         "warmup": 0, "heal_time": 0, "read_repair": "none", "delay": TAIL,
     }  # fmt: skip
     runs = dl.sweep(MODEL, **small, reps=10_000, seed=8, progress=False)
-    found = np.flatnonzero(runs.array["linearizable"] == NO)
+    found = np.flatnonzero(runs.array["verdict_code"] == NO)
     verdicts = [runs.replay(0, int(k), keep="history").history.check_linearizable() for k in found]
     assert verdicts and not any(verdict.valid for verdict in verdicts)
     write, new, old = min((verdict.witness for verdict in verdicts), key=len)

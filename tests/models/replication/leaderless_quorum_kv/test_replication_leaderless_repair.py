@@ -77,7 +77,7 @@ def test_a_sloppy_quorum_is_none() -> None:
     }
     runs = sweep(sloppy=[False, True], duration=5, **cut)
     assert not runs.array["violations"].any()
-    refused = (runs.array["linearizable"] == 1).sum(axis=1)
+    refused = (runs.array["verdict_code"] == 1).sum(axis=1)
     assert refused[0] == 0 and refused[1] > 10
 
 
@@ -98,7 +98,7 @@ def test_only_deletes_older_than_the_grace_period_come_back() -> None:
 
 def test_deleted_keys_read_as_nothing() -> None:
     run = dl.run(MODEL, keys=1, delete_fraction=0.3, clients=1, seed=1, keep="history")
-    assert run["linearizable"] == 0
+    assert run["verdict_code"] == 0
     operations = [(op.f, op.argument, op.result) for op in run.history]
     deleted = [after for before, after in itertools.pairwise(operations) if before[:2] == ("write", None)]
     assert deleted and all(result is None for f, _, result in deleted if f == "read")
@@ -207,7 +207,7 @@ def test_nobody_is_faster_than_light() -> None:
             duration=5, heal_time=0, **repair,
         )  # fmt: skip
         together = runs.mean("read_latency_mean") + runs.mean("write_latency_mean")
-        assert together > 0.01 or (runs.array["linearizable"] == 1).any(), (r, w, repair)
+        assert together > 0.01 or (runs.array["verdict_code"] == 1).any(), (r, w, repair)
 
 
 @pytest.mark.parametrize(("n", "k"), [(3, 2), (5, 3)])

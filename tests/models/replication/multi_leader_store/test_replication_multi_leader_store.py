@@ -117,12 +117,12 @@ def test_one_broken_link_stops_a_ring_but_not_a_mesh() -> None:
 def test_keys_with_a_home_fail_or_wait_but_never_conflict() -> None:
     home = {"home_fraction": 1, "read_from": "home", "check_history": True}
     cut = dl.sweep(MODEL, **home, clients=600, partition=1000, partition_start=0, duration=30, reps=5, seed=6)
-    assert set(cut.array["linearizable"]) == {YES} and not cut.array["conflict_keys"].any()
+    assert set(cut.array["verdict_code"]) == {YES} and not cut.array["conflict_keys"].any()
     assert cut.mean("success_ratio") == pytest.approx(5 / 9, abs=0.03)  # one site of three is alone
     calm = dl.sweep(MODEL, home_fraction=[0, 0.5, 1], partition=0, duration=20, reps=5, seed=7)
     assert calm.mean("write_latency_mean") == pytest.approx(calm.theory("write_latency_mean"), rel=0.05)
     free = dl.run(MODEL, check_history=True, duration=20, partition=10, partition_start=5, seed=8)
-    assert free.linearizable == NO and free.success_ratio == 1 and free.violations == 0
+    assert free.verdict_code == NO and free.success_ratio == 1 and free.violations == 0
 
 
 def test_the_smaller_side_of_a_partition_gets_more_errors() -> None:
@@ -197,7 +197,7 @@ def test_homes_are_linearizable_whatever_fails() -> None:
     """Duplicates count here: a site must not refuse a copy of a write that it has passed on."""
     home = {"home_fraction": 1, "read_from": "home", "timestamps": "hybrid", "check_history": True}
     runs = dl.sweep(MODEL, **everything_fails(), **home, reps=60, seed=3)
-    assert (runs.array["linearizable"] == YES).all() and not runs.array["violations"].any()
+    assert (runs.array["verdict_code"] == YES).all() and not runs.array["violations"].any()
     assert 0.6 < runs.mean("success_ratio").min() < 0.95
 
 

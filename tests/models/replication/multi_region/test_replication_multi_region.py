@@ -82,7 +82,7 @@ def test_the_others_are_overloaded_beyond_their_headroom() -> None:
 def test_a_refused_write_is_not_carried_out_when_its_copy_arrives() -> None:
     copies = {"duplicate": 0.1, "delay": "exponential(5ms)", "headroom": 1.2, "check_history": True}
     runs = dl.sweep(MODEL, pattern="quorum", **copies, **OUTAGE | {"detect": 5}, dns_ttl=5, reps=10, seed=16)
-    assert runs.mean("overload") > 0.01 and set(runs.array["linearizable"]) == {YES}
+    assert runs.mean("overload") > 0.01 and set(runs.array["verdict_code"]) == {YES}
 
 
 def test_users_who_spread_need_less_headroom() -> None:
@@ -155,7 +155,7 @@ def test_a_quorum_stays_linearizable_and_local_reads_do_not() -> None:
         delay="exponential(20ms)",
         outage=20, outage_start=20, duration=60, check_history=True, reps=5, seed=10,
     )  # fmt: skip
-    assert set(runs.array["linearizable"][0]) == {YES} and NO in runs.array["linearizable"][1]
+    assert set(runs.array["verdict_code"][0]) == {YES} and NO in runs.array["verdict_code"][1]
     assert not runs.array["violations"].any()
 
 

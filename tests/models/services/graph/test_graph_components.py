@@ -84,7 +84,7 @@ def test_retries_make_the_history_of_a_linearizable_store_not_linearizable():
 
 
 def test_a_history_without_an_answer_has_no_verdict():
-    assert np.isnan(run({"db": store("2s")}, timeout="1s", check_history=True, jobs=50)["is_linearizable"])
+    assert run({"db": store("2s")}, timeout="1s", check_history=True, jobs=50).is_linearizable == "unknown"
 
 
 def effects_by_hand(result):

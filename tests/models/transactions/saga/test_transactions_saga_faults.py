@@ -90,8 +90,8 @@ def test_a_campaign_tells_designs_apart():
         runs=8,
         keep="matrix",
     ).tables["matrix"]
-    verdicts = dl.models()["lab.fault_campaign"].metrics["verdict"]["choices"]
-    assert [verdicts[k] for k in cells["verdict"]] == ["holds", "refuted", "refuted"]
+    verdicts = dl.models()["lab.fault_campaign"].metrics["verdict_code"]["choices"]
+    assert [verdicts[k] for k in cells["verdict_code"]] == ["holds", "refuted", "refuted"]
 
 
 @pytest.mark.parametrize("gate", ["service", "cluster"])

@@ -201,7 +201,7 @@ static int check_run(dlab_drill *d, int32_t store, finding *f)
                     .success_ratio = dlab_drill_result(d, "success_ratio"),
                     .latency = dlab_drill_result(d, "latency_p50") };
     if (store != ACCOUNTS) {
-        f->not_linearizable = dlab_drill_result(d, "linearizable") == DLAB_VERDICT_NO;
+        f->not_linearizable = dlab_drill_result(d, "verdict_code") == DLAB_VERDICT_NO;
         f->repeats = store == LOCKS &&
                      dlab_drill_result(d, "broken") == 1 + DLAB_RAFT_BROKEN_EXACTLY_ONCE; /* 0: none */
         return check_sessions(d, f);
