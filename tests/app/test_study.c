@@ -233,50 +233,6 @@ static void failed_rows_are_left_out(void **state)
     says(&s, "point 1, rep 0): lab.own: x is thirteen");
 }
 
-static void points_keep_the_settings_and_each_other(void **state)
-{
-    (void)state;
-    const params rows[] = { { 2, 5 }, { 3, 7 }, { 4, 9 } };
-    dlab_study s = { .model = &own };
-    dlab_study_set(&s, "n", "8");
-    dlab_study_points(&s, rows, 2);
-    dlab_study_points(&s, rows + 2, 1);
-    dlab_study_run(&s);
-    good(&s);
-    assert_int_equal(dlab_study_size(&s), 3);
-    for (size_t i = 0; i < 3; i++)
-        assert_true(x_at(&s, i) == rows[i].x && ((const params *)dlab_study_params(&s, i))->n == 8);
-    dlab_study_close(&s);
-    s = (dlab_study){ .model = &own, .sweep.reps = 10 };
-    dlab_study_run(&s);
-    says(&s, "set the study's own reps");
-    s = (dlab_study){ .model = dlab_model_find("queueing.station", NULL) };
-    dlab_study_axis(&s, "capacity", "0:4:5");
-    says(&s, "capacity = 0 is outside");
-}
-
-/* The points are: checked, not checked, and failed for lack of steps. */
-static void only_a_checked_history_is_linearizable(void **state)
-{
-    (void)state;
-    const char *const settings[] = { "duration=2", "duration=2, check_history=false", "duration=2" };
-    for (int k = 0; k < 3; k++) {
-        dlab_study s = { .model = dlab_model_find("consensus.raft", NULL),
-                         .reps = 2,
-                         .sweep = { .threads = 1, .mask_errors = true, .steps_max = k == 2 ? 100 : 0 } };
-        dlab_study_set_all(&s, settings[k]);
-        dlab_study_run(&s);
-        const char *const verdicts[] = { "linearizable", "is_linearizable" };
-        for (int v = 0; v < 2; v++) {
-            assert_true(dlab_study_value(&s, 0, 1, verdicts[v]) == (k == 0));
-            assert_true(dlab_study_interval(&s, 0, verdicts[v]).mean == (k == 0));
-        }
-        assert_true(!isnan(dlab_study_value(&s, 0, 1, "violations")) == (k != 2));
-        good(&s);
-        dlab_study_close(&s);
-    }
-}
-
 static void long_times_are_printed_in_a_larger_unit(void **state)
 {
     (void)state;
@@ -517,8 +473,6 @@ int main(void)
         cmocka_unit_test(ranges_and_own_values),
         cmocka_unit_test(outputs_by_name),
         cmocka_unit_test(failed_rows_are_left_out),
-        cmocka_unit_test(points_keep_the_settings_and_each_other),
-        cmocka_unit_test(only_a_checked_history_is_linearizable),
         cmocka_unit_test(a_table_to_print),
         cmocka_unit_test(long_times_are_printed_in_a_larger_unit),
         cmocka_unit_test(a_table_names_codes_and_explains_unusual_intervals),

@@ -142,6 +142,7 @@ def test_every_model_has_its_folder_its_tests_and_its_line_in_the_registry() -> 
 
 PUBLIC_ORDER = [
     "error",
+    "expect",
     "checksum",
     "memory",
     "real",

@@ -19,7 +19,7 @@ typedef struct dlab_trend {
 
 typedef struct dlab_trend_name {
     uint32_t name;
-    char text[DLAB_NAME_BYTES + DLAB_NAME_MAX]; /* "latency"; of a component, "db.lag" */
+    char text[(int)DLAB_NAME_BYTES + DLAB_NAME_MAX]; /* "latency"; of a component, "db.lag" */
 } dlab_trend_name;
 
 /* A histogram that has not settled at a point. */

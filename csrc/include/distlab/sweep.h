@@ -30,7 +30,7 @@ typedef struct dlab_kept {
  * run in which the thing counted, or else the first that mentions it: the one with the lowest repetition, and
  * among those the one with the lowest point. */
 typedef struct dlab_account_entry {
-    char subject[DLAB_NAME_BYTES + DLAB_NAME_MAX]; /* "faults"; of a component, "db.faults" */
+    char subject[(int)DLAB_NAME_BYTES + DLAB_NAME_MAX]; /* "faults"; of a component, "db.faults" */
     uint64_t item;
     uint64_t count; /* how often it happened in that run; if it was asked for, 0 if it took no part */
     uint64_t point, rep;

@@ -78,8 +78,7 @@ export function markedChart(spec, value, goal, graded) {
  * For a column whose numbers encode names, return the name if all runs have the same value.
  * @type {(names: string[], merged: Estimate) => string}
  */
-const nameOfCode = (names, { mean, low, high }) =>
-  low < high ? "differs between runs" : (names[mean] ?? "–");
+const nameOfCode = (names, { mean }) => names[mean] ?? "differs between runs";
 
 /**
  * Return the table of all metrics. `remark` marks a preview, and `notes` appear below the table.

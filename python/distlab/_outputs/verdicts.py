@@ -36,3 +36,11 @@ def share_of_decided(result: Run | Sweep, column: Column) -> Array:
     else:
         return value
     return np.asarray(yes / np.where(decided > 0, decided, np.nan)).reshape(value.shape)
+
+
+def is_measured(sweep: Sweep, name: str) -> bool:
+    """Return whether a column has any value other than NaN, or a verdict any run that has decided it."""
+    column = sweep.column(name)
+    if column.is_verdict:
+        return not np.isnan(share_of_decided(sweep, column)).all()
+    return sweep._has_values(name)

@@ -15,7 +15,7 @@ from distlab._base.aliases import JsonObject
 from distlab._base.checks import boolean, check_window, short
 from distlab._inputs.params import decode
 from distlab._markup import look, markup
-from distlab._outputs import failures, leading, limits
+from distlab._outputs import failures, leading, limits, verdicts
 from distlab._outputs.compare import Comparison, compare, have_same_grid
 from distlab._outputs.main_columns import main_columns
 from distlab._outputs.one_run import OneRun
@@ -80,7 +80,7 @@ class LinkedView(PlayedInPage):
             if all(
                 name in sweep.model.columns and sweep.column(name).unit == column.unit for sweep in sweeps
             ):
-                has_values = any(sweep._has_values(name) for sweep in sweeps)
+                has_values = any(verdicts.is_measured(sweep, name) for sweep in sweeps)
                 titles |= {name: name if title in titles.values() else title} if has_values else {}
         return titles | _service_metric_titles(sweeps, drawn_names)
 

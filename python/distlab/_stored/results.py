@@ -24,7 +24,7 @@ import numpy as np
 from distlab._base.aliases import Array, JsonObject
 from distlab._base.notices import Notice
 from distlab._inputs.model import Model
-from distlab._stored import client_rate, clusters, format2, releases
+from distlab._stored import client_rate, clusters, format2, releases, verdicts
 
 FIRST_RELEASE = "0.1.0"  # its pickles have no version
 
@@ -75,6 +75,9 @@ def upgrade_pickle(state: dict[str, Any]) -> None:
     state["data"] = fields = dict(state["data"]) if "data" in state else _take_fields(state)
     if isinstance(model := fields["model"], clusters.LabelledCluster):
         fields["rows"] = model.rename_columns(fields["rows"], fields["pool"], state["varied"])
+    if "components" in state.get("_repeated", ()):  # the table for which a run was repeated
+        rows, cells = state["_repeated"]["components"]
+        state["_repeated"] = state["_repeated"] | {"components": (verdicts.upgrade_components(rows), cells)}
     if "warnings" not in fields:
         fields["warnings"] = _make_notices(state.pop("_warned", ()))
         state["lacks_model_warnings"] = True

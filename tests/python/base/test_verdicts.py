@@ -49,7 +49,11 @@ def test_every_model_marks_its_verdicts() -> None:
 
 @pytest.mark.parametrize(
     ("settings", "word"),
-    [({"r": 3, "write_back": True}, "yes"), ({"r": 1, "w": 1}, "no"), ({"check_history": False}, "unknown")],
+    [
+        ({"r": 3, "write_back": True}, "yes"),
+        ({"r": 1, "w": 1, "delay": "exponential(10ms)", "read_fraction": 0.5}, "no"),
+        ({"check_history": False}, "unknown"),
+    ],
 )
 def test_only_yes_is_true(settings: dict[str, Any], word: str, tmp_path: Path) -> None:
     sweep = dl.sweep(STORE, **RACY | settings, **CALL | {"reps": 2})
@@ -79,14 +83,15 @@ def test_an_unchecked_system_is_not_refuted() -> None:
     system = dl.table([{"name": "db", "model": "consensus.raft"}])
     run = dl.run("services.graph", topology=system, jobs=50, arrival_rate=20)
     assert not run.is_linearizable and run.is_linearizable == "unknown"
-    assert "is_linearizable" not in run.summary() and not failures.of_result(run)
+    assert "is_linearizable unknown" in " ".join(run.summary().split())
+    assert "is_linearizable" not in str(run) and not failures.of_result(run)
     assert run["db.linearizable"] and run["db.linearizable"] == run.component("db").linearizable == "yes"
     assert dl.run("transactions.engine", check_history=False).serializable == 0
 
 
 def test_the_verdicts_in_a_table() -> None:
     """Snapshot isolation allows write skew."""
-    call = {"store": "snapshot", "keys": 2, "keep": "levels"}
+    call = {"store": "snapshot_isolation", "keys": 2, "keep": "levels"}
     levels = dl.run("check.isolation", **call).tables["levels"]
     assert levels["verdict"].tolist() == (levels["verdict_code"] == 0).tolist()
     frame = dl.sweep("check.isolation", **call, reps=1).frame("levels").set_index("level")["verdict"]

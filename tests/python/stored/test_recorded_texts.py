@@ -17,7 +17,8 @@ pytestmark = pytest.mark.filterwarnings("ignore::distlab.DistlabWarning")  # the
 
 def assert_same_result(run, recorded):
     assert run.fingerprint == recorded["fingerprint"]
-    assert {name: float(run[name]) for name in recorded["metrics"]} == pytest.approx(recorded["metrics"])
+    today = {name: float(run["verdict_code" if name == "verdict" else name]) for name in recorded["metrics"]}
+    assert today == pytest.approx(recorded["metrics"])
 
 
 @pytest.mark.parametrize("recorded", RECORDED["lines"], ids=lambda recorded: recorded["line"].split()[2])

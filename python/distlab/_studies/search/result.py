@@ -239,7 +239,8 @@ class ScheduleSearch(HasWarnings):
     def _report(self) -> Report:
         report = Report()
         report.paragraphs(
-            self.verdict, *format_warnings(self.warnings, explained=["unused"] if self.ignored else [])
+            str(self.verdict),
+            *format_warnings(self.warnings, explained=["unused"] if self.ignored else []),
         )
         report.gap()
         report.table(Table(("", ""), self._facts(), width=100))

@@ -78,7 +78,7 @@ def check_by_swarm(
     if swarm.stopped:
         raise KeyboardInterrupt  # a swarm that the reader has stopped must not count as a pass
     if swarm.conclusion == "undecided":
-        return Finding(*goals, Goal(aim, None), note=swarm.verdict)
+        return Finding(*goals, Goal(aim, None), note=str(swarm.verdict))
     if not swarm.broken:
         note = f"Nothing found in {swarm.runs} runs with mixed faults. That is a test, and no proof."
         return Finding(*goals, Goal(aim, True), note=note)
@@ -92,4 +92,4 @@ def check_by_swarm(
 def refute(search: ClusterSearch, goals: Sequence[Goal]) -> Finding:
     """Return the finding for a search of all schedules that gave no proof, with its counterexample if any."""
     picture = search.plot() if search.broken and search.steps else None
-    return Finding(*goals, run=picture, note=search.why or search.verdict)
+    return Finding(*goals, run=picture, note=search.why or str(search.verdict))
