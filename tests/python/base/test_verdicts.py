@@ -68,8 +68,8 @@ def test_only_yes_is_true(settings: dict[str, Any], word: str, tmp_path: Path) -
         values += [frame[name].all() for frame in frames]
         assert [bool(value) for value in values] == [word == "yes"] * len(values), name
     assert set(sweep.frame()["linearizable_name"]) == set(sweep[["linearizable"]]["linearizable"]) == {word}
-    refuted = [failure.column.name for failure in failures.of_result(sweep)]
-    assert ("is_linearizable" in refuted) == (word == "no")
+    refuted = failures.Failure(sweep.column("is_linearizable"), good=True).amount(sweep)
+    assert (refuted > 0) == (word == "no")
 
 
 def test_a_failed_run_passes_nothing() -> None:

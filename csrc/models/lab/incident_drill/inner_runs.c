@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "engine/frame/ratio.h"
 #include "models/lab/incident_drill/incident_drill.h"
 
 /* The text has no fixed limit, so it is kept in growing rows and not in a dlab_appender. */
@@ -64,6 +65,9 @@ double dlab_drill_result(dlab_drill *d, const char *name)
     if (d->ctx->err.code != DLAB_OK) return NAN;
     const dlab_layout *metrics = dlab_setup_metrics(r->setup);
     if (dlab_column_find(metrics, name, dlab_setup_model(r->setup)->name, &column, &d->ctx->err)) return NAN;
+    const dlab_field *field = &metrics->fields[column.field];
+    if (field->type == DLAB_RATIO) /* an undecided verdict is no sign of an incident, so it stays NaN */
+        return dlab_ratio_value(*(const dlab_ratio *)((const char *)r->result.metrics + field->offset));
     return dlab_column_value(metrics, &column, r->result.metrics, r->result.buckets);
 }
 
