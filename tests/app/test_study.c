@@ -222,6 +222,8 @@ static void failed_rows_are_left_out(void **state)
     dlab_study_run(&s);
     good(&s);
     assert_true(dlab_study_interval(&s, 1, "sum").n == 0 && isnan(dlab_study_interval(&s, 1, "sum").mean));
+    assert_true(isnan(dlab_study_value(&s, 1, 3, "sum")) && dlab_study_metrics(&s, 1, 3) == NULL);
+    assert_true(dlab_study_value(&s, 2, 0, "sum") > 0 && dlab_study_metrics(&s, 2, 0) != NULL);
     assert_true(dlab_study_interval(&s, 2, "sum").n == 4);
     assert_true(dlab_study_interval(&s, 2, "sum").mean == 2 * dlab_study_interval(&s, 0, "sum").mean);
     dlab_study_close(&s);

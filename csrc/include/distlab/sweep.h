@@ -30,7 +30,7 @@ typedef struct dlab_kept {
  * run in which the thing counted, or else the first that mentions it: the one with the lowest repetition, and
  * among those the one with the lowest point. */
 typedef struct dlab_account_entry {
-    char subject[DLAB_NAME_BYTES + DLAB_NAME_MAX]; /* "faults"; of a component, "db.faults" */
+    char subject[(int)DLAB_NAME_BYTES + DLAB_NAME_MAX]; /* "faults"; of a component, "db.faults" */
     uint64_t item;
     uint64_t count; /* how often it happened in that run; if it was asked for, 0 if it took no part */
     uint64_t point, rep;
@@ -126,7 +126,7 @@ double dlab_column_value(const dlab_layout *metrics, const dlab_column *column, 
     X(DLAB_COLUMN_QUANTILE, "quantile") /* of the merged histogram */                          \
     X(DLAB_COLUMN_MAXIMUM, "maximum")   /* the largest value seen */                           \
     X(DLAB_COLUMN_MINIMUM, "minimum")   /* the smallest value seen */                          \
-    X(DLAB_COLUMN_CODE, "code")         /* a choice, whose mean is not a measurement */
+    X(DLAB_COLUMN_CODE, "code")         /* a choice: that of all repetitions, or NaN if they differ */
 typedef enum dlab_column_kind { DLAB_COLUMN_KINDS(DLAB_CODE) } dlab_column_kind;
 dlab_column_kind dlab_kind_of_column(const dlab_layout *metrics, const dlab_column *column);
 

@@ -10,7 +10,8 @@
 - Up to 0.4.0, the sweep of a cluster has the key `written` instead of `own`; see the module `clusters`.
 - Up to 0.5.0, a file does not say which version wrote it, and neither does a pickled study or scene.
   A result lacks `chosen` and `preset`, so only the values that differ from the defaults count as chosen.
-  Its `client_rate` is today's `client_pace`; see the module `client_rate`.
+  Its `client_rate` is today's `client_pace`; see the module `client_rate`. Its verdicts are codes with 0
+  for yes; see the module `verdicts`.
 """
 
 from __future__ import annotations
@@ -23,7 +24,7 @@ import numpy as np
 from distlab._base.aliases import Array, JsonObject
 from distlab._base.notices import Notice
 from distlab._inputs.model import Model
-from distlab._stored import client_rate, clusters, format2, releases
+from distlab._stored import client_rate, clusters, format2, releases, verdicts
 
 FIRST_RELEASE = "0.1.0"  # its pickles have no version
 
@@ -74,6 +75,9 @@ def upgrade_pickle(state: dict[str, Any]) -> None:
     state["data"] = fields = dict(state["data"]) if "data" in state else _take_fields(state)
     if isinstance(model := fields["model"], clusters.LabelledCluster):
         fields["rows"] = model.rename_columns(fields["rows"], fields["pool"], state["varied"])
+    if "components" in state.get("_repeated", ()):  # the table for which a run was repeated
+        rows, cells = state["_repeated"]["components"]
+        state["_repeated"] = state["_repeated"] | {"components": (verdicts.upgrade_components(rows), cells)}
     if "warnings" not in fields:
         fields["warnings"] = _make_notices(state.pop("_warned", ()))
         state["lacks_model_warnings"] = True
