@@ -18,7 +18,6 @@ WAITING = [
     ("messaging.event_store", {}, "latency_mean", "commands", 1000, 6000),
     ("messaging.outbox_relay", {}, "publish_latency_mean", "events", 200, 1200),
     ("messaging.stream_processor", {"window_size": 1, "watermark_lag": 0}, "latency_mean", "duration", 4, 12),
-    ("queueing.quantile_pipeline", {}, "latency_mean", "jobs", 200, 1200),
 ]
 
 
@@ -37,7 +36,6 @@ CASES = [
     (LOG, HOT | HOT_ROW, "consumer_wait_mean", "heal_time", 5, 100),
     (LOG, HOT | {"keys": 1, "partitioner": "key"}, "consumer_wait_mean", "heal_time", 5, 100),
     (LOG, BLOCKED | {"faults": "kind=crash, node=0, at=3.05"}, "longest_block", "duration", 5, 60),
-    (SHARDS, {"faults": "kind=pause, node=0, at=1, lasts=10"}, "latency_mean", "duration", 2, 12),
     (COMMIT, {"crash_step": "log_commit", "transaction_count": 1}, "lock_time_mean", "drain_limit", 10, 400),
     *[
         (model, {"faults": f"kind={kind}, node=0, at=1, lasts=10"} | more, *rest)
@@ -79,13 +77,14 @@ def test_failures_over_one_and_a_half_renewals_warn():
 
 
 @pytest.mark.parametrize(
-    "plan",
+    ("plan", "longest"),
     [
-        "kind=pause, node=0, at=1, lasts=1",
-        "kind=pause, node=0, at=1, lasts=10; kind=repair, node=0, at=1.5",
-        "kind=pause, node=0, rate=10, lasts=10",
-        "kind=crash, node=0, at=1, lasts=10",
+        ("kind=pause, node=0, at=1, lasts=1", 1),
+        ("kind=pause, node=0, at=1, lasts=10; kind=repair, node=0, at=1.5", 0.5),
+        ("kind=pause, node=0, rate=10, lasts=10", 10),
+        ("kind=crash, node=0, at=1, lasts=10", 0),
     ],
 )
-def test_a_fault_that_is_over_or_recurs_or_holds_no_calls_gives_no_warning(plan):
-    assert dl.run(SHARDS, faults=plan, duration=2, seed=1).latency_max < 2.1
+def test_a_shard_holds_its_calls_for_as_long_as_it_is_paused(plan, longest):
+    run = dl.run(SHARDS, faults=plan, duration=2, warmup=0, seed=1)
+    assert run.latency_max == pytest.approx(longest, abs=0.2)

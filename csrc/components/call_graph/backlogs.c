@@ -6,7 +6,7 @@
 static bool has_steady_open_load(const dlab_call_graph *what)
 {
     const dlab_workload *load = what->workload;
-    const bool is_open = load->load == DLAB_LOAD_OPEN || load->load == DLAB_LOAD_PARTLY_OPEN;
+    const bool is_open = load->load != DLAB_LOAD_CLOSED && load->load != DLAB_LOAD_PACED;
     return is_open && dlab_workload_is_steady(load) && what->options.crowd == 0 &&
            what->interventions.count == 0;
 }
@@ -52,7 +52,10 @@ static void sample_backlog(graph *g, size_t row)
     /* Under contention, a backlog builds up among the workers before anything waits in the queue. */
     const int64_t delayed = s->waiting.value + (s->replicas->contention != NULL ? s->busy.value : 0);
     const int64_t backlog = (waits_without_limit(s) ? delayed : 0) + count_pending_writes(g, row);
-    dlab_backlog_sample(&s->backlog_trend, (double)s->sent, (double)backlog);
+    /* Requests that wait for a client of a pool count at the first service. */
+    if (row == 0 && g->pool != NULL)
+        dlab_backlog_sample(&s->backlog_trend, (double)g->started, (double)(backlog + g->pool->waiting));
+    else dlab_backlog_sample(&s->backlog_trend, (double)s->sent, (double)backlog);
     const double utilisation = fmax(dlab_backlog_utilisation(&s->backlog_trend), sample_replicas(g, s));
 
     const char *name = g->what.services[row].name.text;

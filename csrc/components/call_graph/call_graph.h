@@ -143,7 +143,7 @@ typedef struct dlab_fallback_copies {
 
 extern const dlab_field dlab_fallback_copy_fields[];
 
-/* The most replicas that a service can have. */
+/* The most replicas that the parameters of a service name. */
 static inline int32_t dlab_replicas_max(const dlab_service_options *o)
 {
     const bool grows = o->scaler.autoscaler != DLAB_SCALER_NONE && o->scaler.max_replicas > o->replicas;

@@ -407,7 +407,7 @@ int dlab_call_graph_request(graph *g, uint32_t traits, int64_t due, bool returns
     job *j = new_job(g, &g->clients, NULL, traits);
     if (j == NULL) return error_of(g);
     j->sent = due;
-    j->origin = (uint64_t)g->started;
+    j->origin = (uint64_t)++g->sent;
     j->is.returns = returns;
     j->is.state = JOB_CALLING;
     if (RARELY(g->observed)) dlab_call_graph_note_request(g, j);

@@ -45,6 +45,9 @@ static int check_service(const dlab_service_row *s, dlab_error *err)
     if (dlab_replicas_max(o) > DLAB_REPLICAS_MAX)
         return dlab_fail(err, DLAB_ERANGE, "max_replicas = %lld is above %d, the limit for one service",
                          (long long)o->scaler.max_replicas, DLAB_REPLICAS_MAX);
+    if (o->scaler.autoscaler != DLAB_SCALER_NONE && o->scaler.min_replicas > DLAB_REPLICAS_MAX)
+        return dlab_fail(err, DLAB_ERANGE, "min_replicas = %lld is above %d, the limit for one service",
+                         (long long)o->scaler.min_replicas, DLAB_REPLICAS_MAX);
     if (dlab_balancing_check(&o->balancing, dlab_replicas_max(o), err) ||
         dlab_health_check(&o->health, err) || dlab_bulkhead_check(&o->bulkhead, err) ||
         dlab_rate_limit_check(&o->limit, err))

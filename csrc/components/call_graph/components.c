@@ -1,5 +1,6 @@
 /* Starts the components of a system, and runs them and the graph in one simulated time. */
 #include "components/call_graph/composition.h"
+#include "engine/frame/following.h"
 
 static int start_component(graph *g, int k);
 
@@ -85,13 +86,24 @@ static __attribute__((noinline)) int serve_requests(graph *g)
 /* After the last reply, go on one instant at a time while components have work. Returns the end. */
 static int64_t drain(graph *g)
 {
-    const int64_t limit = dlab_later(now_of(g), dlab_ns(g->what.system->drain_time));
-    int64_t end = now_of(g), others;
-    while (error_of(g) == DLAB_OK && (g->system->open_exchanges > 0 || total_backlog(g->system) > 0)) {
+    const double limit = g->what.system->drain_time;
+    dlab_following following = dlab_following_begin(
+        (dlab_following_terms){ .arrivals_end_ns = now_of(g), .has_limit = limit >= 0, .limit = limit });
+    int64_t end = now_of(g), others, smallest_backlog = INT64_MAX;
+    uint64_t advances = 0;
+    while (error_of(g) == DLAB_OK) {
+        const int64_t backlog = total_backlog(g->system);
+        if (backlog == 0 && g->system->open_exchanges == 0) break;
+        /* A write can be passed on again and again, so only a new low counts as progress. */
+        advances += backlog < smallest_backlog;
+        if (backlog < smallest_backlog) smallest_backlog = backlog;
         component *first = earliest_component(g->system, &others);
         const int64_t own = dlab_call_graph_next_time(g, first->next);
         const int64_t time = own < first->next ? own : first->next;
-        if (time > limit) return limit;
+        while (time > following.until_ns) {
+            advances += dlab_graph_component_will_heal(g, following.until_ns);
+            if (!dlab_following_extend(&following, 1, advances)) return following.until_ns;
+        }
         if (time > end) end = time;
         if (dlab_step(g->ctx, 1) == DLAB_OK) next_instant(g, first, own);
     }

@@ -169,4 +169,7 @@ int dlab_call_graph_account(graph *g, int64_t end);
 /* inherent_work.c: the `origin` of a job that makes this call of a component. */
 uint64_t dlab_graph_origin_of_calls(const component *c, const exchange *x, const job *j);
 
+/* Whether a fault of a component has yet to end, or a repair is yet to come (stalls.c). */
+bool dlab_graph_component_will_heal(graph *g, int64_t now);
+
 #endif

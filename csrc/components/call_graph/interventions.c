@@ -2,6 +2,7 @@
  * before an intervention depends on it, so runs with and without it can be compared from that moment on.
  * A setting lasts until a later row changes it. To restart a service, give it a crash in `faults`. */
 #include "components/call_graph/internal.h"
+#include "components/call_graph/system.h"
 #include "engine/frame/account.h"
 
 static const dlab_field columns[] = {
@@ -91,7 +92,7 @@ int dlab_interventions_check(const dlab_service_row *services, size_t count, dla
 int dlab_call_graph_open_interventions(graph *g, service *s)
 {
     const dlab_intervention *rows = rows_of(g->what.interventions, g->ctx->pool);
-    s->capacity = dlab_replicas_max(s->has);
+    s->capacity = s->fleet_size = dlab_graph_fleet_size(&g->what, (size_t)s->number, g->ctx->pool);
     for (uint32_t k = 0; k < g->what.interventions.count; k++) {
         if (!applies_to(&rows[k], (size_t)s->number, g->ctx->pool)) continue;
         if (s->settings == NULL) {

@@ -36,6 +36,12 @@ static void report_recovery(graph *g)
 
 /* --- Requests ------------------------------------------------------------------------------------------- */
 
+/* Whether the outcome of a request counts. Starved ones are all that is left of the warm-up. */
+static bool is_followed(const graph *g, const job *request)
+{
+    return (request->traits & MEASURED) || g->starved > 0;
+}
+
 static void add_to_load(graph *g, bool success, bool degraded, int64_t latency)
 {
     dlab_load_interval *load = &g->load;
@@ -58,7 +64,7 @@ void dlab_call_graph_measure(graph *g, const job *request, int status)
     g->recovery.ended++;
     g->recovery.good += success;
     g->good += success && g->counting;
-    if (!(request->traits & MEASURED)) return;
+    if (!is_followed(g, request)) return;
     g->unanswered--;
     g->ended[(request->traits & LOW_PRIORITY) != 0][status]++;
     if (!success) return;
@@ -94,7 +100,7 @@ static void report_unanswered(graph *g, double measured, double unsent)
     for (const job_block *b = g->blocks; b != NULL && g->unanswered > 0; b = b->earlier)
         for (int i = 0; i < BLOCK; i++) {
             const job *j = dlab_spaced_at(b->jobs, i);
-            if (j->is.state == JOB_DONE || j->service != &g->clients || !(j->traits & MEASURED)) continue;
+            if (j->is.state == JOB_DONE || j->service != &g->clients || !is_followed(g, j)) continue;
             out->unanswered.num++;
             (j->traits & LOW_PRIORITY ? &out->low_success_ratio : &out->high_success_ratio)->den++;
         }
@@ -103,7 +109,7 @@ static void report_unanswered(graph *g, double measured, double unsent)
 static void report_requests(graph *g, double sent, double seconds)
 {
     dlab_call_metrics *out = g->out;
-    const double measured = (double)(g->what.requests - g->what.skip);
+    const double measured = (double)(g->what.requests - g->what.skip + g->starved);
     const double good = ended_in(g, DLAB_CALL_OK), degraded = (double)g->degraded;
     out->offered = (dlab_ratio){ sent, seconds };
     out->goodput = (dlab_ratio){ (double)g->good, seconds };
@@ -115,7 +121,8 @@ static void report_requests(graph *g, double sent, double seconds)
         (dlab_ratio){ ended_in(g, DLAB_CALL_ERROR) + ended_in(g, DLAB_CALL_UNAVAILABLE), measured };
     out->high_success_ratio = successes(g->ended[0]);
     out->low_success_ratio = successes(g->ended[1]);
-    report_unanswered(g, measured, measured - sent);
+    const int64_t waiting = g->pool != NULL ? g->pool->waiting - g->waiting_warmup : 0;
+    report_unanswered(g, measured, measured - sent + (double)(waiting - g->starved));
     const double failed = out->shed_ratio.num + out->timeout_ratio.num + out->error_ratio.num;
     check_invariant(g, good + failed + out->unanswered.num == measured, DLAB_GRAPH_CONSERVATION);
     out->attempts_per_request = (dlab_ratio){ (double)g->tries, sent };
@@ -313,7 +320,7 @@ static bool is_conserved(graph *g)
             (e->callee->budgeted && (e->retrier.calls != 0 || e->retrier.retries != 0)))
             return false;
     }
-    return g->load.in_system == 0;
+    return (int64_t)g->load.in_system == (g->pool != NULL ? g->pool->waiting : 0);
 }
 
 int dlab_call_graph_report(graph *g)

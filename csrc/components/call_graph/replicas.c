@@ -140,6 +140,11 @@ static int scale(graph *g, service *s)
     dlab_scaling_wake(&s->scaling, &totals);
     if (s->scaling.ready + s->scaling.starting != before) /* first, while the service has its old size */
         dlab_call_graph_note(g, DLAB_GRAPH_SCALED, s, -1, OUTSIDE, s->scaling.ready + s->scaling.starting);
+    dlab_happened(g->ctx, "max_replicas",
+                  s->has->scaler.max_replicas == 0 && s->scaling.ready + s->scaling.starting >= s->fleet_size,
+                  "an autoscaler ran away to %d replicas, far more than the load needs, and was stopped "
+                  "there; set max_replicas for another limit",
+                  (int)s->fleet_size);
     level_add(&s->starting, now_of(g), s->scaling.starting - s->starting.value);
     dlab_call_graph_resize(g, s, (int32_t)s->scaling.ready);
     return wake_at(g, s, s->scaling.due, EVENT_SCALE);
@@ -169,9 +174,13 @@ static double read_latency(const void *of, int64_t k)
 int dlab_call_graph_open_replica_set(graph *g, service *s)
 {
     const dlab_service_options *o = s->has;
+    dlab_scaler *rule = dlab_alloc(g->ctx, 1, sizeof *rule);
+    if (rule == NULL) return error_of(g);
+    *rule = o->scaler;
+    if (rule->max_replicas == 0) rule->max_replicas = s->fleet_size;
     if (dlab_balancer_open(&s->balancer, &o->balancing, s->ready, s->capacity, g->ctx) ||
         dlab_health_open(&s->health, &o->health, &s->balancer, 1, g->ctx) ||
-        dlab_scaling_open(&s->scaling, &o->scaler, s->ready, s->workers, g->ctx))
+        dlab_scaling_open(&s->scaling, rule, s->ready, s->workers, g->ctx))
         return error_of(g);
     s->balancer.reported = s->present;
     if (o->reconnect_backoff > 0) s->channel = dlab_call_graph_open_channel(g, s, &s->balancer);
@@ -185,7 +194,7 @@ int dlab_call_graph_open_replica_set(graph *g, service *s)
     for (int32_t k = 0; o->health.health_check != DLAB_HEALTH_NONE && k < s->capacity; k++) {
         /* Replicas that only an intervention adds draw no random number, so the run up to the intervention
          * does not depend on it. */
-        const double part = k < dlab_replicas_max(o) ? dlab_rng_unit(&s->probe_rng) : (k % 8) / 8.0;
+        const double part = k < s->fleet_size ? dlab_rng_unit(&s->probe_rng) : (k % 8) / 8.0;
         const int64_t phase = dlab_ns(o->health.health_interval * part);
         if (dlab_call_graph_after(g, phase, EVENT_PROBE, s, (uint64_t)k, NULL)) return error_of(g);
     }

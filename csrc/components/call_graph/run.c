@@ -5,7 +5,6 @@
 #include "components/call_graph/composition.h"
 #include "engine/containers/heap.h"
 #include "engine/frame/load_changes.h"
-#include "engine/frame/unfinished.h"
 #include "engine/sim/think.h"
 
 int dlab_call_graph_fail_time(graph *g)
@@ -41,29 +40,51 @@ static inline uint32_t any_client(graph *g)
 }
 
 /* Latency counts from the time at which a request was due, even if its client sends it late. */
+static inline int send_request(graph *g, uint32_t client, int64_t due, bool measured, bool returns)
+{
+    const bool low =
+        either_chance_of(g, g->services, DLAB_GRAPH_CHANCE_LOW_PRIORITY, DLAB_GRAPH_CHANCE_HIGH_PRIORITY,
+                         &g->class_rng, g->what.options.low_priority_share);
+    const uint32_t traits = (measured ? MEASURED : 0u) | (low ? LOW_PRIORITY : 0u) | client << CLIENT_SHIFT;
+    return dlab_call_graph_request(g, traits, due, returns);
+}
+
+/* The last request is about to be counted, so the measured time and the series end. */
+static __attribute__((noinline, cold)) void end_arrivals(graph *g)
+{
+    dlab_call_graph_set_measuring(g, false);
+    dlab_load_end(g->ctx, dlab_seconds(now_of(g)));
+    g->next_arrival = g->next_interval = NEVER;
+    if (g->what.workload->load != DLAB_LOAD_CLOSED) return;
+
+    /* A client that has waited since the warm-up has no measured request, so follow the one that it has. */
+    g->starved = (int64_t)g->load.in_system - g->unanswered;
+    g->unanswered += g->starved;
+}
+
+/* A request falls due. Those of a crowd do not return, and need no client of a pool. */
 static inline int request(graph *g, uint32_t client, int64_t due, bool returns)
 {
     if (g->started == g->allowed) return DLAB_OK;
     const int64_t number = g->started++;
     const bool measured = number >= g->what.skip;
-    const bool low =
-        either_chance_of(g, g->services, DLAB_GRAPH_CHANCE_LOW_PRIORITY, DLAB_GRAPH_CHANCE_HIGH_PRIORITY,
-                         &g->class_rng, g->what.options.low_priority_share);
     if (RARELY(number == g->what.skip)) {
         dlab_call_graph_set_measuring(g, true);
         if (g->system != NULL && dlab_graph_measure(g)) return error_of(g);
     }
     if (RARELY(number == g->next_backlog_sample)) dlab_call_graph_sample_backlogs(g);
-    if (RARELY(g->started == g->what.requests)) {
-        dlab_call_graph_set_measuring(g, false);
-        dlab_load_end(g->ctx, dlab_seconds(now_of(g)));
-        g->next_arrival = NEVER;
-    }
+    if (RARELY(g->started == g->what.requests)) end_arrivals(g);
     g->unanswered += measured;
     g->load.in_system++;
     g->load.offered.num++;
-    const uint32_t traits = (measured ? MEASURED : 0u) | (low ? LOW_PRIORITY : 0u) | client << CLIENT_SHIFT;
-    return dlab_call_graph_request(g, traits, due, returns);
+    if (RARELY(g->pool != NULL) && returns) {
+        if (!dlab_client_pool_arrive(g->pool)) {
+            g->waiting_warmup += !measured;
+            return DLAB_OK;
+        }
+        (void)dlab_client_pool_take(g->pool, g->ctx);
+    }
+    return send_request(g, client, due, measured, returns);
 }
 
 static inline int next_arrival(graph *g)
@@ -99,8 +120,18 @@ static int send_at(graph *g, uint32_t client, int64_t due)
                                  client_target(client), (uint64_t)due, NULL);
 }
 
+/* A client of the pool is free, and sends the oldest request that waits. */
+static int release_client(graph *g)
+{
+    if (!dlab_client_pool_release(g->pool)) return DLAB_OK;
+    const bool measured = g->waiting_warmup == 0;
+    g->waiting_warmup -= !measured;
+    return send_at(g, measured, dlab_client_pool_take(g->pool, g->ctx));
+}
+
 static int client_returns(graph *g, const job *last)
 {
+    if (g->pool != NULL) return release_client(g);
     const dlab_workload *w = g->what.workload;
     if (w->load == DLAB_LOAD_PARTLY_OPEN && chance(&g->client_rng, 1 / w->session_jobs)) return DLAB_OK;
     const int64_t from = w->load == DLAB_LOAD_PACED ? last->sent : now_of(g);
@@ -139,6 +170,7 @@ static int open_requests(graph *g)
         (g->what.options.crowd > 0 &&
          dlab_call_graph_after(g, dlab_ns(g->what.options.crowd_time), EVENT_CROWD, NULL, 0, NULL)))
         return error_of(g);
+    if (w->load == DLAB_LOAD_POOLED && (g->pool = dlab_client_pool_open(w, ctx)) == NULL) return error_of(g);
     if (!paced && w->load != DLAB_LOAD_CLOSED)
         return dlab_arrivals_open(&g->arrivals, w, ctx) ? error_of(g) : next_arrival(g);
     if (cycle >= dlab_seconds(DLAB_TIME_MAX)) return dlab_call_graph_fail_time(g);
@@ -172,7 +204,9 @@ static __attribute__((noinline)) int handle(graph *g, uint32_t kind, void *targe
     case EVENT_DEADLINE: return dlab_call_graph_timer(g, target, kind);
     case EVENT_FAULT: return dlab_faults_begin(&g->faults, (size_t)detail);
     case EVENT_HEAL: return dlab_faults_end(&g->faults, (size_t)detail);
-    case EVENT_CLIENT: return request(g, target_client(target), (int64_t)detail, true);
+    case EVENT_CLIENT:
+        if (g->pool != NULL) return send_request(g, any_client(g), (int64_t)detail, target != NULL, true);
+        return request(g, target_client(target), (int64_t)detail, true);
     case EVENT_CROWD: return crowd(g);
     case EVENT_INTERVENE: return dlab_call_graph_intervene(g, target, (size_t)detail);
     case EVENT_RECONNECT: return dlab_call_graph_reconnect(g, target, (int32_t)detail);
@@ -323,10 +357,6 @@ static int run_alone(graph *g)
     while (has_open_requests(g))
         if (dlab_step(ctx, 1) || one_event(g, dlab_peek_inline(&g->scheduler), false) || ctx->err.code) break;
     ctx->fingerprint = g->scheduler.fingerprint;
-    /* All measured requests have ended, so those that are open have been so since the warm-up. */
-    const dlab_workload *workload = g->what.workload;
-    if (workload->load == DLAB_LOAD_CLOSED && !g->stall.has_stalled)
-        dlab_account_for_starvation(ctx, (int64_t)g->load.in_system, workload->clients, "latency");
     return ctx->err.code ? ctx->err.code : dlab_call_graph_account(g, now_of(g));
 }
 

@@ -2,11 +2,12 @@
  * lost message, at a replica that stays paused, or behind workers that have leaked or wait themselves.
  *
  * Probes, autoscalers and recurring faults go on regardless, so an empty scheduler is not the only sign. What
- * a component will do is unknown: it gets `drain_time` for a reply, and at least a minute. */
+ * a component will do is unknown: it gets the patience of engine/frame/following.h for a reply. */
 #include "components/call_graph/composition.h"
+#include "engine/frame/following.h"
 #include "engine/frame/load_changes.h"
 
-static const double CHECK_PERIOD = 1, PATIENCE_MIN = 60; /* s */
+static const double CHECK_PERIOD = 1; /* s */
 
 /* Sets of events. */
 enum {
@@ -92,16 +93,23 @@ static job_survey survey_jobs(const graph *g)
     return survey;
 }
 
-static double patience_of(const graph *g)
+/* Whether a component that has been silent since `since` may still reply at `time`. */
+static bool is_within_patience(const graph *g, int64_t since, int64_t time)
 {
-    return g->system != NULL ? fmax(g->what.system->drain_time, PATIENCE_MIN) : 0;
+    if (g->system == NULL || time == NEVER) return false;
+    /* The patience is twice the longest wait, and so at least drain_time. */
+    dlab_following following = dlab_following_begin(
+        (dlab_following_terms){ .arrivals_end_ns = since, .longest_wait = g->what.system->drain_time / 2 });
+    while (following.until_ns < time)
+        if (!dlab_following_extend(&following, 1, 0)) return false;
+    return true;
 }
 
-/* Whether a fault of a component has yet to end, or a repair is yet to come. There is always a next recurring
- * fault, so one counts only if it is long, and began while the latest change of a request was recent. */
-static bool component_will_heal(graph *g, int64_t now)
+/* There is always a next recurring fault, so one counts only if it is long, and began while the latest change
+ * of a request was recent. */
+bool dlab_graph_component_will_heal(graph *g, int64_t now)
 {
-    const bool is_recent = dlab_seconds(now - g->stall.changed_at) <= patience_of(g);
+    const bool is_recent = is_within_patience(g, g->stall.changed_at, now);
     bool will_heal = false;
     for (int k = 0; g->system != NULL && k < g->system->count; k++) {
         const dlab_faults *faults = g->system->components[k].port.faults;
@@ -111,7 +119,7 @@ static bool component_will_heal(graph *g, int64_t now)
             will_heal |= row->kind == DLAB_FAULT_REPAIR && row->time >= dlab_seconds(now);
             if (!will_end(process)) continue;
             will_heal |= row->rate <= 0;
-            const bool is_long = process->ends_at - now > dlab_ns(PATIENCE_MIN);
+            const bool is_long = !is_within_patience(g, now, process->ends_at);
             if (row->rate > 0 && is_recent && is_long && process->ends_at > g->stall.awaited_until)
                 g->stall.awaited_until = process->ends_at;
         }
@@ -124,21 +132,16 @@ static bool can_go_on(graph *g, int64_t now, int64_t next)
 {
     const int64_t changes = 2 * g->started - (int64_t)g->load.in_system; /* beginnings and ends */
     if (changes != g->stall.changes) g->stall.changed_at = next;
-    if (changes != g->stall.changes || component_will_heal(g, now)) g->stall.quiet_since = next;
+    if (changes != g->stall.changes || dlab_graph_component_will_heal(g, now)) g->stall.quiet_since = next;
     g->stall.changes = changes;
     if (g->next_arrival != NEVER) return true;
 
-    const bool is_patient = next != NEVER && dlab_seconds(next - g->stall.quiet_since) <= patience_of(g);
+    const bool is_patient = is_within_patience(g, g->stall.quiet_since, next);
     if (has_event(g, g->system == NULL || is_patient ? ~UPKEEP : NOT_SEEN_IN_JOBS)) return true;
     const job_survey jobs = survey_jobs(g);
     if (jobs.moves || (jobs.passes_writes_on && (jobs.waits_in_queue || jobs.waits_for_component)))
         return true;
-    if (jobs.waits_for_component && is_patient) return true;
-    dlab_happened(g->ctx, "drain_time", jobs.waits_for_component && next != NEVER,
-                  "a component answered no request for %g s, so those that wait for it count as unanswered; "
-                  "to wait longer, raise drain_time",
-                  patience_of(g));
-    return false;
+    return jobs.waits_for_component && is_patient;
 }
 
 bool dlab_call_graph_stalls(graph *g, int64_t next)

@@ -15,6 +15,7 @@
 #include "engine/containers/pool.h"
 #include "engine/frame/backlog_trend.h"
 #include "engine/scene/scene.h"
+#include "engine/sim/client_pool.h"
 #include "engine/sim/scheduler_inline.h"
 
 #define NEVER INT64_MAX
@@ -54,7 +55,7 @@ enum {
 /* The job, call, service or channel that an event is about; NULL for faults and the crowd. */
 static inline void *event_target(const dlab_event *e) { return (void *)(uintptr_t)e->a; }
 
-/* The target of EVENT_CLIENT is the number of the client. */
+/* The target of EVENT_CLIENT is the number of the client; in a pooled load, whether the request is measured. */
 static inline void *client_target(uint32_t client) { return (void *)(uintptr_t)client; }
 static inline uint32_t target_client(const void *target) { return (uint32_t)(uintptr_t)target; }
 
@@ -286,6 +287,7 @@ typedef struct service {
     list_link timers; /* awaited attempts; all have the same timeout, so the oldest expires first */
     replica *replicas;
     int32_t capacity, ready;
+    int32_t fleet_size; /* `capacity` without the replicas that only an intervention adds */
     level busy, waiting, running, starting;
     int64_t sent, originals; /* attempts of measured requests */
     int64_t arrived, served; /* for the autoscaler */
@@ -369,6 +371,10 @@ typedef struct graph {
     bool draws_clients; /* it matters which client an open arrival comes from */
 
     int64_t started, unanswered; /* requests so far; measured ones that have not ended */
+    int64_t sent;                /* requests that clients have sent */
+    dlab_client_pool *pool;      /* NULL: the load is not pooled */
+    int64_t waiting_warmup;      /* requests of the warm-up that wait for a client of the pool */
+    int64_t starved;             /* closed load: requests of the warm-up that were open at the last arrival */
     int64_t allowed;             /* all requests, less those of a crowd that is still to come */
     int64_t next_backlog_sample; /* the number of the request at which backlogs are sampled */
     int64_t from, until;         /* the measured time */

@@ -117,6 +117,28 @@ static double request_rate(const dlab_call_graph *w, const dlab_pool *pool)
     return load->arrival_rate * (load->load == DLAB_LOAD_PARTLY_OPEN ? load->session_jobs : 1);
 }
 
+int32_t dlab_graph_fleet_size(const dlab_call_graph *w, size_t row, const dlab_pool *pool)
+{
+    enum { FLEET_MIN = 100, RESERVE = 8 };
+    const dlab_service_row *s = &w->services[row];
+    const dlab_scaler *rule = &s->has.scaler;
+    if (rule->autoscaler == DLAB_SCALER_NONE || rule->max_replicas > 0) return dlab_replicas_max(&s->has);
+
+    /* A worker can be held during the work of every other service. */
+    double calls[DLAB_SERVICES_MAX], work = 0;
+    dlab_graph_mean_calls(w, pool, calls);
+    for (size_t i = 0; i < w->count; i++)
+        work += calls[i] * dlab_distribution_mean(&w->services[i].is.service, pool);
+    dlab_load_changes changes;
+    const double surge =
+        dlab_load_changes_read(&changes, w->faults, pool) ? dlab_load_peak(&changes, INFINITY) : 1;
+    const double peak = w->workload->profile != DLAB_PROFILE_STEADY ? w->workload->peak_factor : 1;
+    const double busy_workers = request_rate(w, pool) * surge * peak * work;
+    const double needed = fmax(busy_workers / (double)s->is.workers / rule->target_utilisation,
+                               fmax((double)s->has.replicas, (double)rule->min_replicas));
+    return (int32_t)fmin(fmax(RESERVE * needed, FLEET_MIN), DLAB_REPLICAS_MAX);
+}
+
 static dlab_demand demand_of(const dlab_call_graph *w, size_t row, const dlab_pool *pool)
 {
     const double rate = request_rate(w, pool);

@@ -82,4 +82,8 @@ size_t dlab_graph_faults_of(const dlab_call_graph *graph, size_t row, const dlab
 /* The numbers of the rows for this component, or with row -1 of those that the graph carries out itself. */
 const uint32_t *dlab_graph_fault_numbers(const dlab_call_graph *graph, int row, size_t *count, dlab_ctx *ctx);
 
+/* The number of replicas that a run allocates for a service. For an autoscaler without max_replicas, that is
+ * several times what all the work of the graph needs at its peak. */
+int32_t dlab_graph_fleet_size(const dlab_call_graph *w, size_t row, const dlab_pool *pool);
+
 #endif

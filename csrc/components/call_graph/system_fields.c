@@ -15,11 +15,10 @@ const dlab_field dlab_graph_system_fields[] = {
     DLAB_FIELD(dlab_graph_system, cold_start,
                .doc = "Whether components begin without a leader and with empty caches, instead of in their "
                       "steady state."),
-    DLAB_FIELD(dlab_graph_system, drain_time, DLAB_SIMULATED, .dflt = 60, .high = 600,
+    DLAB_FIELD(dlab_graph_system, drain_time, DLAB_SIMULATED, .dflt = -1, DLAB_OFF(-1), .high = 600,
                .label = "Time allowed for draining",
-               .doc =
-                   "Longest time after the last reply in which components work off their backlogs. If they "
-                   "answer nothing for this long, and at least 60 s, the open requests count as unanswered."),
+               .doc = "Longest time after the last reply in which components work off their backlogs. Open "
+                      "requests wait at least as long for a component. None: as long as there is progress."),
     DLAB_FIELD(dlab_graph_system, check_history, .label = "History check",
                .doc =
                    "Whether to check the history that users saw for linearizability and session guarantees."),

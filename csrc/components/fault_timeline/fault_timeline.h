@@ -50,6 +50,7 @@ typedef struct dlab_timeline_plan {
     uint32_t kinds;               /* the set of allowed fault kinds; others are refused */
     const dlab_node_group *names; /* NULL: nodes have only numbers */
     int64_t until;                /* ns: all faults end then; 0: they go on */
+    int64_t calm_from;            /* ns: no fault begins from then on, but each runs its course; 0: never */
     bool pauses_must_end;         /* the run waits for paused work, so a pause needs a duration */
     const dlab_fault_row *more;   /* extra rows that the model adds; ignored if `faults` is empty */
     size_t more_count;
@@ -94,6 +95,9 @@ uint32_t dlab_timeline_stopped(dlab_fault_timeline *timeline, int64_t time);
 
 /* The first time from `from` to `until` at which a node is crashed; INT64_MAX if there is none. */
 int64_t dlab_timeline_next_crash(dlab_fault_timeline *timeline, uint32_t node, int64_t from, int64_t until);
+
+/* dlab_faults_give_up_at for the plan of a timeline, which may be NULL. */
+int64_t dlab_timeline_give_up_at(const dlab_fault_timeline *timeline, int64_t since);
 
 /* The outcome of a piece of work on a node. */
 typedef struct dlab_node_work {

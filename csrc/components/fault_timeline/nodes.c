@@ -2,6 +2,7 @@
 #include "components/fault_timeline/internal.h"
 #include "engine/base/assertion.h"
 #include "engine/containers/bisect.h"
+#include "engine/sim/faults_patience.h"
 
 /* Compute the timeline up to and including this time, and note that a reader has reached it. */
 static void extend_through(dlab_fault_timeline *timeline, int64_t time)
@@ -64,21 +65,36 @@ int64_t dlab_timeline_next_crash(dlab_fault_timeline *timeline, uint32_t node, i
     return INT64_MAX;
 }
 
+int64_t dlab_timeline_give_up_at(const dlab_fault_timeline *timeline, int64_t since)
+{
+    return timeline != NULL ? dlab_faults_give_up_at(&timeline->faults, since, 0) : INT64_MAX;
+}
+
+/* How long work waits for a node that is stopped at this time. Only recurring faults need a limit, because
+ * they would extend the timeline without end. */
+static int64_t wait_limit(const dlab_fault_timeline *timeline, int64_t time)
+{
+    const int64_t limit = timeline->next == INT64_MAX ? INT64_MAX : dlab_timeline_give_up_at(timeline, time);
+    return limit < DLAB_TIME_MAX ? limit : DLAB_TIME_MAX;
+}
+
 dlab_node_work dlab_timeline_attempt(dlab_fault_timeline *timeline, uint32_t node, int64_t from,
                                      int64_t work_ns)
 {
-    int64_t start = -1;
+    if (from >= DLAB_TIME_MAX) return (dlab_node_work){ -1, DLAB_TIME_MAX, false };
+    int64_t start = -1, limit = -1; /* limit: of the wait in the current pause; -1: there is none */
     for (size_t period = period_at(timeline, node, from);; period++) {
         const dlab_node_state state = state_in(timeline, node, period);
         if (state.crashed) return (dlab_node_work){ start, from, true };
         /* A node does not run between two faults that follow each other without a gap. */
         if (period_end(timeline, node, period, from + 1) == from) continue;
         if (start < 0 && !state.paused) start = from;
+        if (!state.paused) limit = -1;
+        else if (limit < 0) limit = wait_limit(timeline, from);
         /* Find when the work would end if the node stayed in this state. */
-        const int64_t end =
-            state.paused ? DLAB_TIME_MAX : dlab_later(from, dlab_stretched_ns(work_ns, state.slow));
+        const int64_t end = state.paused ? limit : dlab_later(from, dlab_stretched_ns(work_ns, state.slow));
         const int64_t next_change = period_end(timeline, node, period, end);
-        if (next_change == end) return (dlab_node_work){ start, end, false };
+        if (next_change == end) return (dlab_node_work){ start, state.paused ? DLAB_TIME_MAX : end, false };
         /* The state changes first: carry the unfinished work into the next period. */
         const int64_t work_done = state.paused ? 0 : dlab_stretched_ns(next_change - from, 1 / state.slow);
         work_ns = work_done < work_ns ? work_ns - work_done : 0;
@@ -89,10 +105,11 @@ dlab_node_work dlab_timeline_attempt(dlab_fault_timeline *timeline, uint32_t nod
 /* The first time from `time` on at which a node is not crashed; DLAB_TIME_MAX if there is none. */
 static int64_t restart_time(dlab_fault_timeline *timeline, uint32_t node, int64_t time)
 {
+    const int64_t limit = wait_limit(timeline, time);
     for (size_t period = period_at(timeline, node, time);
-         time < DLAB_TIME_MAX && state_in(timeline, node, period).crashed; period++)
-        time = period_end(timeline, node, period, DLAB_TIME_MAX);
-    return time;
+         time < limit && state_in(timeline, node, period).crashed; period++)
+        time = period_end(timeline, node, period, limit);
+    return time < limit ? time : DLAB_TIME_MAX;
 }
 
 dlab_node_work dlab_timeline_retry(dlab_fault_timeline *timeline, uint32_t node, int64_t from,

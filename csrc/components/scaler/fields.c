@@ -28,15 +28,14 @@ static const dlab_field targets[] = {
     DLAB_END,
 };
 
-#define MIN_REPLICAS(fewest)                                                                             \
-    DLAB_FIELD(dlab_scaler, min_replicas, .is_assumption = true, .dflt = (fewest), .min = 0, .max = 1e6, \
-               .low = 0, .high = 20, .when = AUTOSCALED, .label = "Minimum replicas",                    \
-               .doc = "Fewest replicas; 0: none after `scale_down_window` without a request, as with KEDA.")
-#define MAX_REPLICAS(...)                                                                                   \
-    DLAB_FIELD(dlab_scaler, max_replicas, .is_assumption = true, .min = 1, .max = DLAB_SCALER_REPLICAS_MAX, \
-               .low = 20, .high = 200, .when = AUTOSCALED, .label = "Maximum replicas", __VA_ARGS__)
-
 static const dlab_field pace[] = {
+    DLAB_FIELD(dlab_scaler, min_replicas, .is_assumption = true, .dflt = 1, .min = 0, .max = 1e6, .low = 0,
+               .high = 20, .when = AUTOSCALED, .label = "Minimum replicas",
+               .doc = "Fewest replicas; 0: none after `scale_down_window` without a request, as with KEDA."),
+    DLAB_FIELD(dlab_scaler, max_replicas, .is_assumption = true, DLAB_OFF(0), .min = 1,
+               .max = DLAB_SCALER_REPLICAS_MAX, .low = 20, .high = 200, .when = AUTOSCALED,
+               .label = "Maximum replicas",
+               .doc = "Most replicas that the autoscaler asks for. None: no limit."),
     DLAB_FIELD(dlab_scaler, startup_time, .is_assumption = true, DLAB_SIMULATED, .dflt = 120, .low = 10,
                .high = 600, .when = AUTOSCALED, .label = "Start-up time",
                .doc = "Time from the decision to add a replica until it serves requests."),
@@ -91,12 +90,9 @@ static const dlab_field pace[] = {
         .name = #table, .type = DLAB_COMPONENT, .fields = table \
     }
 
-/* A graph allocates all replicas before it runs, so its autoscaler needs an upper limit. */
 const dlab_field dlab_scaler_fields[] = {
     POLICY(DLAB_SCALER_NONE),
     SPLICE(targets),
-    MIN_REPLICAS(2),
-    MAX_REPLICAS(.dflt = 100, .doc = "Most replicas that the autoscaler asks for."),
     SPLICE(pace),
     DLAB_END,
 };
@@ -104,8 +100,6 @@ const dlab_field dlab_scaler_fields[] = {
 const dlab_field dlab_active_scaler_fields[] = {
     POLICY(DLAB_SCALER_TARGET),
     SPLICE(targets),
-    MIN_REPLICAS(1),
-    MAX_REPLICAS(DLAB_OFF(0), .doc = "Most replicas that the autoscaler asks for. None: no limit."),
     SPLICE(pace),
     DLAB_END,
 };

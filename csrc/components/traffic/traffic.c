@@ -150,12 +150,10 @@ static int open_faults(const dlab_traffic *t, dlab_ref faults, dlab_fault_timeli
     const dlab_timeline_plan plan = { .faults = faults,
                                       .nodes = t->servers,
                                       .kinds = DLAB_KINDS_NODE,
-                                      .until = dlab_traffic_faults_end(t),
+                                      .calm_from = dlab_traffic_faults_end(t),
                                       .more = rows,
                                       .more_count = count };
-    (void)dlab_timeline_open(timeline, &plan, ctx);
-    dlab_timeline_warn_of_early_end(*timeline, DLAB_KINDS_STOP, "jobs");
-    return ctx->err.code;
+    return dlab_timeline_open(timeline, &plan, ctx);
 }
 
 static inline dlab_node_work serve_request(const dlab_freezes *freezes, dlab_fault_timeline *faults,
@@ -200,11 +198,12 @@ int dlab_traffic_run(const dlab_traffic *t, dlab_ref plan, int64_t window, dlab_
         const int64_t takes = slowed < 1 ? 1 : slowed < (double)longest ? (int64_t)slowed : longest;
         const int64_t due = dlab_traffic_due(t, i), sent = send_time(t->load, due, free_at[client]);
         dlab_node_work served = serve_request(&freezes, faults, server, due, takes);
-        out->latency[i] = served.end - due;
+        out->latency[i] = served.end < DLAB_TIME_MAX ? served.end - due : DLAB_TIME_MAX;
         if (sent > due) served = serve_request(&freezes, faults, server, sent, takes); /* late */
         const int64_t done = served.end, latency = done - clock_start(t, due, sent, served.start);
+        const bool replies = sent >= 0 && (faults == NULL || done < 2 * longest);
         const bool recorded =
-            sent >= 0 && (faults == NULL || !is_forgotten(faults, (uint32_t)server, done, window));
+            replies && (faults == NULL || !is_forgotten(faults, (uint32_t)server, done, window));
         if (sent >= 0) free_at[client] = done < 2 * longest ? done : 2 * longest;
         if (recorded) {
             const uint64_t place = (uint64_t)(done / window) * (uint64_t)t->servers + (uint64_t)server;
@@ -214,7 +213,7 @@ int dlab_traffic_run(const dlab_traffic *t, dlab_ref plan, int64_t window, dlab_
         if (out->recorded != NULL) {
             out->recorded[i] = recorded ? latency : -1;
             if (out->replies != NULL)
-                out->replies[i] = (dlab_traffic_reply){ sent < 0 ? -1 : done, latency, (uint32_t)server };
+                out->replies[i] = (dlab_traffic_reply){ replies ? done : -1, latency, (uint32_t)server };
         }
         if (++client == t->clients) client = 0;
         if (++server == t->servers) server = 0;

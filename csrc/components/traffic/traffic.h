@@ -48,12 +48,12 @@ typedef struct dlab_traffic_record {
 
 /* A reply with the latency that its server records, even if a crash loses the record later. */
 typedef struct dlab_traffic_reply {
-    int64_t time, latency; /* ns; time -1: the request was skipped */
+    int64_t time, latency; /* ns; time -1: the request was skipped, or is unanswered */
     uint32_t server;
 } dlab_traffic_reply;
 
 typedef struct dlab_measured {
-    int64_t *latency; /* ns, as the user of each request sees it; in the order of the schedule */
+    int64_t *latency; /* ns, as each user sees it, in the order of the schedule; DLAB_TIME_MAX: no reply */
     dlab_traffic_record *records;
     size_t n_records; /* sorted by place */
     int64_t
@@ -113,7 +113,7 @@ static inline int64_t dlab_freeze_end(const dlab_freezes *f, int64_t now)
 /* The time at which work ends, including freezes. `start` must not be in a freeze. */
 int64_t dlab_freeze_work(const dlab_freezes *f, int64_t start, int64_t work);
 
-/* When the faults of a plan end, in ns: with the schedule, or with the last freeze if that ends later. */
+/* The time after which no fault begins, in ns: the end of the schedule, or of the last freeze if later. */
 int64_t dlab_traffic_faults_end(const dlab_traffic *t);
 
 #endif

@@ -187,7 +187,11 @@ static void switch_for_parameter(survey *s, size_t point, int k)
     begin_trial(s, point);
     if (!dlab_switches_satisfy(&s->trial, s->conditions[k])) return;
     s->settings[k].rival = find_disabled_setting(s, point);
-    if (s->settings[k].rival != NULL) return;
+    if (s->settings[k].rival != NULL) {
+        begin_trial(s, point);
+        s->trial.takes_second_choice = true;
+        if (!dlab_switches_satisfy(&s->trial, s->conditions[k]) || find_disabled_setting(s, point)) return;
+    }
     for (int i = 0; i < call->params->count; i++) {
         if (!s->trial.is_switched[i]) continue;
         const dlab_field *field = &call->params->fields[i];

@@ -5,6 +5,7 @@
 #include "engine/frame/condition.h"
 #include "engine/frame/early_faults.h"
 #include "engine/frame/frame.h"
+#include "engine/frame/switches.h"
 #include "engine/frame/load_model.h"
 #include "engine/frame/metric_rules.h"
 
@@ -33,7 +34,9 @@ static int check_on(const dlab_model *model, dlab_field field, dlab_error *err)
     } value = { 0 }; /* has room for each type that can be written as text */
     dlab_error why = { .code = DLAB_OK };
     field.offset = 0;
-    if (dlab_field_set_text(&field, &value, field.on, NULL, NULL, &why) ||
+    char name[DLAB_NAME_MAX];
+    if (dlab_field_set_text(&field, &value, dlab_switch_value(&field, true, name), NULL, NULL, &why) ||
+        dlab_field_set_text(&field, &value, dlab_switch_value(&field, false, name), NULL, NULL, &why) ||
         dlab_field_check(&field, &value, &(dlab_pool){ 0 }, &why))
         return dlab_fail(err, DLAB_EINVAL, "model %s: .on of %s is invalid: %s", model->name, field.name,
                          why.text);

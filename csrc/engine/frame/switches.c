@@ -1,6 +1,7 @@
 /* See switches.h. */
 #include "engine/frame/switches.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "engine/frame/frame.h"
@@ -17,8 +18,18 @@ void dlab_switches_begin(dlab_switches *trial, const void *row, const dlab_pool 
     memcpy(trial->row, row, trial->row_size);
     trial->pool = pool;
     memset(trial->is_switched, 0, sizeof trial->is_switched);
+    trial->takes_second_choice = false;
     trial->met_fixed = false;
     trial->took_usual_choice = false;
+}
+
+const char *dlab_switch_value(const dlab_field *field, bool second, char *buffer)
+{
+    const char *bar = field->type == DLAB_CHOICE ? strchr(field->on, '|') : NULL;
+    if (bar == NULL) return field->on;
+    if (second) return bar + 1;
+    (void)snprintf(buffer, DLAB_NAME_MAX, "%.*s", (int)(bar - field->on), field->on);
+    return buffer;
 }
 
 static bool holds_in_trial(const dlab_switches *trial, const dlab_condition *condition, int test)
@@ -55,9 +66,11 @@ static bool switch_parameter(dlab_switches *trial, const dlab_condition *conditi
     if (trial->is_fixed[k] || test->negated || plants_bug) return false;
 
     dlab_error refusal = { .code = DLAB_OK };
+    char name[DLAB_NAME_MAX];
+    const char *on = field->on != NULL ? dlab_switch_value(field, trial->takes_second_choice, name) : NULL;
     const double only = is_alternative ? NAN : find_only_value(test, field, trial->row);
     if (!isnan(only)) (void)dlab_field_set_number(field, trial->row, only, &refusal);
-    else if (field->on != NULL) (void)dlab_field_set_text(field, trial->row, field->on, NULL, NULL, &refusal);
+    else if (on != NULL) (void)dlab_field_set_text(field, trial->row, on, NULL, NULL, &refusal);
     trial->is_switched[k] = true;
     trial->took_usual_choice |= isnan(only) && field->type == DLAB_CHOICE;
     return refusal.code == DLAB_OK && holds_in_trial(trial, condition, number);

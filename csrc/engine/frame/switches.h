@@ -10,6 +10,7 @@ typedef struct dlab_switches {
     size_t row_size;
     bool is_fixed[DLAB_FIELDS_MAX]; /* the parameters that must keep their values */
     const dlab_pool *pool;
+    bool takes_second_choice; /* see dlab_switch_value */
     bool is_switched[DLAB_FIELDS_MAX];
     bool met_fixed;         /* the condition fails at a test of a fixed parameter */
     bool took_usual_choice; /* several values of a choice fit, and it has got its `on` */
@@ -20,6 +21,10 @@ void dlab_switches_begin(dlab_switches *trial, const void *row, const dlab_pool 
 
 /* Turn on the switches that a condition needs. If it still fails, return false; the row is then useless. */
 bool dlab_switches_satisfy(dlab_switches *trial, const dlab_condition *condition);
+
+/* The text of a field's `on`. A choice can have two, as in "closed|pooled". The second is for a call in which
+ * the first would leave another setting without effect. `buffer` has DLAB_NAME_MAX bytes. */
+const char *dlab_switch_value(const dlab_field *field, bool second, char *buffer);
 
 /* The position of a field in a layout, or -1. */
 int dlab_layout_number(const dlab_layout *layout, const char *name);

@@ -64,18 +64,20 @@ const dlab_field dlab_open_workload_fields[] = {
 };
 
 const dlab_field dlab_workload_fields[] = {
-    DLAB_FIELD(dlab_workload, load, .choices = loads, .group = "Load", .label = "Load model", .on = "closed",
-               .doc =
-                   "How jobs arrive. open: independent of replies; closed: each client waits for a reply, "
-                   "thinks and sends its next job; partly_open: sessions arrive, and each sends its jobs one "
-                   "after the other; paced: each client sends on a schedule, and late if it still waits for "
-                   "a reply."),
+    DLAB_FIELD(
+        dlab_workload, load, .choices = loads, .group = "Load", .label = "Load model", .on = "closed|pooled",
+        .doc = "How jobs arrive. open: independent of replies; closed: each client waits for a reply, "
+               "thinks and sends its next job; partly_open: sessions arrive, and each sends its jobs one "
+               "after the other; paced: each client sends on a schedule, and late if it still waits for "
+               "a reply; pooled: as open, but jobs wait while `clients` are in flight, and their time counts "
+               "from when they were due."),
     DLAB_FIELD(dlab_workload, arrival_rate, .is_assumption = true, .unit = "1/s", .dflt = 80, .min = 1e-6,
                .max = 1e7, .low = 5, .high = 99, .when = "load != closed",
                .doc = "Mean number of jobs that arrive per second (partly_open: sessions)."),
     { .name = "open", .type = DLAB_COMPONENT, .fields = dlab_open_workload_fields, .when = "load != closed" },
     DLAB_FIELD(dlab_workload, clients, .is_assumption = true, .dflt = 10, .min = 1, .max = 1e6, .low = 1,
-               .high = 500, .log_scale = true, .when = "load = closed|paced", .doc = "Number of clients."),
+               .high = 500, .log_scale = true, .when = "load = closed|paced|pooled",
+               .doc = "Number of clients. Alone, it brings a closed load; with arrival_rate, a pooled one."),
     DLAB_FIELD(dlab_workload, think_time, .is_assumption = true, .unit = "s", .display = "ms",
                .text = "exponential(1s)", .min = 0, .max = 1e6, .low = 0.01, .high = 10, .log_scale = true,
                .when = "load = closed|partly_open",

@@ -7,7 +7,8 @@
  * the record, so bursts stay together, from a random one on and in a circle. closed: each of `clients`
  * clients waits for its reply, thinks, and sends again. partly open: sessions arrive as in the open case, and
  * each sends a geometric number of jobs one after the other. paced: each client sends on a schedule of its
- * own, and late while it still waits for a reply.
+ * own, and late while it still waits for a reply. pooled: jobs fall due as in the open case, and wait while
+ * all `clients` have one in flight.
  *
  * Every job knows when it was due to be sent. Measuring from when it was sent instead is coordinated
  * omission, and never a default. Sources: Schroeder, Wierman and Harchol-Balter (NSDI 2006) for the first
@@ -20,7 +21,8 @@
     X(OPEN, "open")               \
     X(CLOSED, "closed")           \
     X(PARTLY_OPEN, "partly_open") \
-    X(PACED, "paced")
+    X(PACED, "paced")             \
+    X(POOLED, "pooled")
 #define DLAB_PROFILES(X)  \
     X(STEADY, "steady")   \
     X(RAMP, "ramp")       \

@@ -203,11 +203,11 @@ static void rules_are_kept(void **state)
     w = workload(DLAB_PROFILE_BURSTS, 10, 5.1, 60, "1");
     assert_int_equal(dlab_workload_check(&w, NULL, &err), DLAB_EINVAL);
     assert_non_null(strstr(err.text, "exceed"));
-    for (int load = DLAB_LOAD_OPEN; load <= DLAB_LOAD_PACED; load++) {
+    for (int load = DLAB_LOAD_OPEN; load <= DLAB_LOAD_POOLED; load++) {
         err = (dlab_error){ 0 };
         w = workload(DLAB_PROFILE_RAMP, 10, 5, 60, "1");
         w.load = load;
-        const bool outside = load == DLAB_LOAD_OPEN || load == DLAB_LOAD_PARTLY_OPEN;
+        const bool outside = load != DLAB_LOAD_CLOSED && load != DLAB_LOAD_PACED;
         assert_int_equal(dlab_workload_check(&w, NULL, &err), outside ? DLAB_OK : DLAB_EINVAL);
     }
 }

@@ -160,7 +160,7 @@ def test_a_result_says_what_was_switched_on():
 
 def test_a_refusal_names_the_setting_that_stands_against_the_switch():
     with pytest.raises(ValueError, match="but then arrival_rate has none"):
-        dl.run("queueing.station", clients=5, arrival_rate=50)
+        dl.run("queueing.station", think_time=1, arrival_rate=50)
 
 
 @pytest.mark.may_warn("flat_axis")

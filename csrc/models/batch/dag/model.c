@@ -189,7 +189,8 @@ static const dlab_when varying[] = {
     DLAB_WHEN("extra_load", "speculate_at"),
     DLAB_WHEN("crashes", "crash_rate or faults"),
     DLAB_WHEN("expired_fraction", EXPIRES),
-    DLAB_WHEN("success_ratio failed_jobs dead_letters", "error_probability or " EXPIRES),
+    DLAB_WHEN("success_ratio failed_jobs dead_letters", "error_probability or faults or " EXPIRES),
+    DLAB_WHEN("unanswered", "faults"),
     DLAB_WHEN("wasted_fraction", "error_probability or speculate_at or wait_for or " EXPIRES),
     DLAB_WHEN("attempts", "error_probability or speculate_at or wait_for or graph.pass_fraction < 1 or "
                           "graph.loss or graph.route != copy or " EXPIRES),

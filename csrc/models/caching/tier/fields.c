@@ -245,6 +245,9 @@ const dlab_field dlab_tier_metric_fields[] = {
     DLAB_FIELD(fields_metrics, races, DLAB_COUNTED, .label = "Races with writes",
                .doc = "Number of times that news of a write reached a cache during a fetch of its key, or "
                       "that a version reached it after a newer one. It includes the warm-up."),
+    DLAB_FIELD(
+        fields_metrics, unanswered, DLAB_MEASURED_SHARE, .label = "Unanswered requests",
+        .doc = "Share of requests that get no reply and have no timeout, because a node is paused for good."),
     DLAB_END,
 };
 

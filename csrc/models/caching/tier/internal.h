@@ -141,6 +141,7 @@ struct tier {
     dlab_ctx *ctx;
     dlab_tier_rules rules;
     bool guarantees_order, guarantees_one_flight, resets_flush, ended;
+    bool gave_up; /* the requests that are still open have had their outcome, and all faults are healed */
     dlab_scheduler scheduler;
     dlab_scheduler *expiries; /* of the entries, while a scene is recorded */
     dlab_faults faults;
@@ -187,7 +188,7 @@ static inline uint32_t client_node(const tier *t, const job *j) { return t->node
 static inline revision *revision_of(const tier *t, uint32_t version) { return &t->revisions.rows[version]; }
 static inline bool late(const tier *t, const job *j)
 {
-    return t->p->timeout > 0 && now(t) - j->begun_ns > dlab_ns(t->p->timeout);
+    return t->p->timeout > 0 && (now(t) - j->begun_ns > dlab_ns(t->p->timeout) || t->gave_up);
 }
 static inline bool is_fetch(const job *j) { return j->kind == JOB_READ || j->kind == JOB_REFRESH; }
 /* Has the deadline of a job passed by this time? */

@@ -137,6 +137,7 @@ static const dlab_guarantee guarantees[] = {
 
 static const dlab_when varying[] = {
     DLAB_WHEN("success_ratio", "timeout or queue or crash_rate or faults"),
+    DLAB_WHEN("unanswered", "faults.kind = pause and not timeout"),
     DLAB_WHEN("coalesced", "coalesce or lease"),
     DLAB_WHEN("not_modified", "revalidation"),
     DLAB_WHEN("evictions", "capacity"),
@@ -179,6 +180,7 @@ const dlab_model dlab_caching_tier = {
                 "write_rate=0 reps=20",
     .essentials = "read_rate ttl pattern recompute coalesce capacity",
     .main_results = "origin_rate peak_origin_rate",
+    .results_version = 1,
     .varying = varying,
     .transients = transients,
     .upsets = DLAB_WHENS(DLAB_WHEN("crashes", "crash_rate")),

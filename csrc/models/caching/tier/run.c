@@ -1,4 +1,4 @@
-/* One run: requests arrive until `duration`; then all faults end, and what is under way finishes. */
+/* One run: requests arrive until `duration`; then no fault begins, and what is under way finishes. */
 #include <distlab/client_watch.h>
 
 #include "engine/frame/backlog_trend.h"
@@ -44,7 +44,7 @@ void dlab_tier_finish(tier *t, job *j)
 {
     session *s = &t->sessions[j->client];
     record *r = &t->records[j->key];
-    const bool reads = j->kind == JOB_READ, good = !j->failed && !late(t, j);
+    const bool reads = j->kind == JOB_READ, good = !j->failed && !late(t, j) && !t->gave_up;
     const int32_t outcome = good ? DLAB_HISTORY_OK : j->committed ? DLAB_HISTORY_INFO : DLAB_HISTORY_FAIL;
     note_history(t, j, outcome,
                  !reads ? (int64_t)j->value
@@ -56,7 +56,8 @@ void dlab_tier_finish(tier *t, job *j)
     }
     dlab_ratio_add(&row_of_end(t, j)->success_ratio, good, 1);
     dlab_ratio_add(&t->m->success_ratio, good, measured(t, j));
-    if (measured(t, j) && !j->failed)
+    t->m->unanswered.num += t->gave_up && measured(t, j) && !late(t, j);
+    if (measured(t, j) && !j->failed && !t->gave_up)
         dlab_histogram_record(reads ? &t->m->read_latency : &t->m->write_latency, now(t) - j->begun_ns);
     if (good && reads) check_read(t, j);
     if (j->request != NULL) dlab_tier_reply(t, j, good);
@@ -161,11 +162,11 @@ static inline __attribute__((always_inline)) void handle(tier *t, const dlab_eve
 {
     if (dlab_recording(t->ctx)) dlab_tier_show_expiries(t, now(t));
     if (e->kind == EVENT_JOB) dlab_tier_resume(t, event_job(e));
+    else if (e->kind == EVENT_HEAL) (void)dlab_faults_end(&t->faults, event_fault_process(e));
     else if (t->ended) return;
     else if (e->kind <= EVENT_WRITE) arrive(t, e->kind);
     else if (e->kind == EVENT_CHANGE) change_shards(t);
     else if (e->kind == EVENT_FAULT) (void)dlab_faults_begin(&t->faults, event_fault_process(e));
-    else if (e->kind == EVENT_HEAL) (void)dlab_faults_end(&t->faults, event_fault_process(e));
     else if (e->kind == EVENT_PURGE) purge(t);
     else if (now(t) < t->flush_ns) (void)dlab_tier_schedule(t, t->flush_ns - now(t), EVENT_FLUSH, 0);
     else {
@@ -227,6 +228,33 @@ static void sample_backlogs(tier *t, tier_backlogs *backlogs)
         "a cache gets more lookups than cache_service allows, so latency grows with duration");
 }
 
+static void handle_remaining_events(tier *t)
+{
+    dlab_event e;
+    while (!t->ctx->err.code && !dlab_step(t->ctx, 1) && dlab_next(&t->scheduler, INT64_MAX, &e))
+        dlab_tier_handle(t, &e);
+}
+
+static bool has_parked_jobs(const tier *t)
+{
+    for (uint32_t node = 0; node < t->nodes; node++)
+        if (t->servers[node].parked.length > 0) return true;
+    return false;
+}
+
+/* After the last arrival, handle the events of jobs and the ends of faults. Requests that a pause holds for
+ * good are unanswered. They finish after that, so that the caches can be checked at rest. */
+static void follow_requests(tier *t)
+{
+    t->ended = true;
+    dlab_faults_close(&t->faults, t->end_ns);
+    /* This event is ignored, but moves the clock to the end of the measured time. */
+    (void)dlab_tier_schedule(t, t->end_ns - now(t), EVENT_PURGE, 0);
+    handle_remaining_events(t);
+    t->gave_up = has_parked_jobs(t);
+    if (t->gave_up && dlab_faults_heal(&t->faults) == DLAB_OK) handle_remaining_events(t);
+}
+
 static void simulate(tier *t)
 {
     dlab_event e;
@@ -244,15 +272,7 @@ static void simulate(tier *t)
     sample_backlogs(t, &backlogs);
     dlab_tier_close_rows(t, t->end_ns);
     t->m->unsaved = t->unsaved;
-
-    /* An event moves the clock to the end, so that no fault ends early. */
-    (void)dlab_tier_schedule(t, t->end_ns - now(t), EVENT_HEAL, 0);
-    while (!t->ctx->err.code && !dlab_step(t->ctx, 1) && dlab_next(&t->scheduler, INT64_MAX, &e)) {
-        const bool first = !t->ended;
-        t->ended = true;
-        if (first) (void)dlab_faults_heal(&t->faults);
-        dlab_tier_handle(t, &e);
-    }
+    follow_requests(t);
 }
 
 /* Count the key of an entry as stale if a reader would be sent to this entry and get an old value. */
@@ -281,6 +301,7 @@ static void report(tier *t, double span)
 {
     dlab_tier_metrics *m = t->m;
     double most = 0, total = 0;
+    m->unanswered.den = m->success_ratio.den;
     m->origin_rate /= span;
     m->origin_write_rate /= span;
     m->utilisation = t->p->workers > 0 ? fmin(1, t->busy_time / span / (double)t->p->workers) : NAN;

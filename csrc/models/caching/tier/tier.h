@@ -70,6 +70,7 @@ typedef struct dlab_tier_metrics {
     dlab_histogram read_latency, write_latency, staleness;
     dlab_violations invariants;
     int64_t races;
+    dlab_ratio unanswered;
 } dlab_tier_metrics;
 
 typedef struct dlab_tier_load_row {

@@ -181,7 +181,7 @@ const dlab_model dlab_observability_trace_pipeline = {
     .headline = "x=propagate:0.9:1 y=intact_ratio by=depth:2|6|20 jobs=3000 reps=3",
     .essentials = "propagate sampling sample_rate depth fanout topology",
     .conditions = DLAB_WHENS(DLAB_WHEN_INSTEAD(
-        "clients", "load = closed|paced or topology.state_per = caller or topology.limiter = own")),
+        "clients", "load = closed|paced|pooled or topology.state_per = caller or topology.limiter = own")),
     .varying = varying,
     .transients = DLAB_WHENS(DLAB_WHEN("latency completion_time", DLAB_LOAD_CHANGES)),
     .title = "Distributed tracing: propagation, sampling and the critical path",
@@ -210,5 +210,5 @@ const dlab_model dlab_observability_trace_pipeline = {
     .failures = "violations 1-intact_ratio dropped_spans evicted_traces orphan_ratio id_collisions",
     .course = "series.intact_ratio series.dropped_spans series.kept_ratio",
     .shared_words = DLAB_SHARED_WORDS(DLAB_DURATION_COUNTS_JOBS(count_jobs)),
-    .load = { .rates = "arrival_rate", .when = "load = open|partly_open", .length = "jobs" },
+    .load = { .rates = "arrival_rate", .when = "load = open|partly_open|pooled", .length = "jobs" },
 };

@@ -3,6 +3,7 @@
  * services.graph, with its queues, timeouts, retries and faults. */
 #include <distlab/sampler_inline.h>
 
+#include "components/call_graph/system.h"
 #include "engine/frame/too_large.h"
 #include "engine/frame/policy.h"
 #include "models/observability/trace_pipeline/trace_pipeline.h"
@@ -322,7 +323,7 @@ static int simulated(tracing *t, dlab_ref faults)
     graph.services = dlab_table_rows(ctx, &dlab_traced_topology, s->topology, &graph.count);
     if (ctx->err.code) return ctx->err.code;
     for (size_t i = 0; i < graph.count; i++)
-        first_host[i + 1] = first_host[i] + (uint32_t)dlab_replicas_max(&graph.services[i].has);
+        first_host[i + 1] = first_host[i] + (uint32_t)dlab_graph_fleet_size(&graph, i, ctx->pool);
     if (open_hosts(t, first_host[graph.count])) return ctx->err.code;
 
     /* The graph measures the latency into our histogram, and must not write to our output table. */

@@ -45,6 +45,7 @@ typedef struct request_state {
     int64_t number, arrival, common, hedge_after;
     int64_t unanswered; /* calls without a reply */
     int64_t references;
+    bool is_stuck;      /* one of its visits was still at a server when the run ended */
     int64_t *latencies; /* of each call; -1: no reply yet */
     visit *visits;      /* 2 * fanout */
     uint32_t next_free;
@@ -80,8 +81,10 @@ static void count_unanswered(events *sim, const request_state *request)
     int64_t replies = 0;
     for (int64_t i = 0; i < sim->fanout->calls; i++)
         if (request->latencies[i] >= 0) request->latencies[replies++] = request->latencies[i];
-    if (request->number >= sim->source.skip)
+    if (request->number >= sim->source.skip) {
         dlab_fanout_count_partial(sim->fanout, request->latencies, replies);
+        sim->fanout->metrics->unanswered.num += request->is_stuck && replies < sim->fanout->needed;
+    }
     dlab_fanout_note(sim->fanout, request->number, request->arrival, request->latencies, replies);
 }
 
@@ -175,7 +178,11 @@ static int start(events *sim, uint32_t server_index, uint64_t id)
         current->fails = work.failed;
         if (work.start < 0 && current->service == 0) current->start = -1; /* the server is down already */
     }
-    if (schedule(sim, current->service, DEPARTURE, id, &server->departure)) return sim->ctx->err.code;
+    server->departure = (dlab_handle){ 0 };
+    const bool never_ends =
+        sim->fanout->faults != NULL && current->service == DLAB_TIME_MAX - sim->scheduler.now;
+    if (!never_ends && schedule(sim, current->service, DEPARTURE, id, &server->departure))
+        return sim->ctx->err.code;
     return sim->fanout->params->cancel == DLAB_CANCEL_START && current->start >= 0 ? cancel_other(sim, id)
                                                                                    : DLAB_OK;
 }
@@ -220,7 +227,8 @@ static int cancel(events *sim, uint64_t id)
     if (state != WAITING && (state != IN_SERVICE || sim->fanout->params->cancel != DLAB_CANCEL_REPLY))
         return DLAB_OK;
     if (leave(sim, id, DLAB_CALL_CANCELLED) || state == WAITING) return sim->ctx->err.code;
-    (void)dlab_cancel_inline(&sim->scheduler, sim->servers[current->server].departure);
+    const dlab_handle departure = sim->servers[current->server].departure;
+    if (departure.word != 0) (void)dlab_cancel_inline(&sim->scheduler, departure);
     const int code = start_next(sim, current->server);
     release(sim, slot_of(id));
     return code;
@@ -339,6 +347,7 @@ static int arrive(events *sim)
     request->number = sim->source.arrived;
     request->arrival = sim->scheduler.now;
     request->unanswered = calls;
+    request->is_stuck = false;
     request->references = 1; /* the hedging timer holds this reference */
     request->hedge_after = sim->fanout->hedge_after;
     /* `latencies` holds the service times until each call is sent. */
@@ -410,6 +419,23 @@ static int run_events(events *sim)
     }
 }
 
+/* After the last event, end the visits at servers that are paused for good. */
+static void abandon_visits(events *sim)
+{
+    for (server_state *server = sim->servers; server < sim->servers + sim->server_count; server++) {
+        if (server->serving == NO_VISIT) continue;
+        visit_of(sim, server->serving)->next = server->head;
+        for (uint64_t id = server->serving, next; id != NO_VISIT && !sim->ctx->err.code; id = next) {
+            next = visit_of(sim, id)->next;
+            if (visit_of(sim, id)->state != GONE) {
+                request_of(sim, id)->is_stuck = true;
+                (void)leave(sim, id, DLAB_CALL_FAILED);
+            }
+            release(sim, slot_of(id));
+        }
+    }
+}
+
 int dlab_fanout_by_events(dlab_fanout *fanout)
 {
     events sim = { .fanout = fanout,
@@ -422,8 +448,9 @@ int dlab_fanout_by_events(dlab_fanout *fanout)
         dlab_fanout_next_arrival(&sim.source))
         return fanout->ctx->err.code;
     for (int64_t i = 0; i < sim.server_count; i++) sim.servers[i].head = sim.servers[i].serving = NO_VISIT;
-    if (dlab_scheduler_open(&sim.scheduler, fanout->ctx->arena.memory, &fanout->ctx->err) == DLAB_OK)
-        (void)run_events(&sim);
+    if (dlab_scheduler_open(&sim.scheduler, fanout->ctx->arena.memory, &fanout->ctx->err) == DLAB_OK &&
+        run_events(&sim) == DLAB_OK)
+        abandon_visits(&sim);
     fanout->ctx->fingerprint = sim.scheduler.fingerprint;
     dlab_scheduler_close(&sim.scheduler);
     dlab_rows_free(&sim.requests, fanout->ctx->arena.memory);

@@ -50,7 +50,7 @@ extern const dlab_field dlab_fanout_fields[];
 typedef struct dlab_fanout_metrics {
     dlab_histogram latency, call_latency;
     dlab_ratio slow, success_ratio, completeness, straggling;
-    dlab_ratio extra_load, server_time, busy;
+    dlab_ratio extra_load, server_time, busy, unanswered;
 } dlab_fanout_metrics;
 
 extern const dlab_field dlab_fanout_metric_fields[];

@@ -99,6 +99,9 @@ const dlab_field dlab_fanout_metric_fields[] = {
                .doc = "Mean time that servers spend on a call and its copy."),
     DLAB_FIELD(dlab_fanout_metrics, busy, DLAB_MEASURED_SHARE, .label = "Utilisation with hedging",
                .doc = "Share of time that servers are busy, with copies; 0 if utilisation=0."),
+    DLAB_FIELD(dlab_fanout_metrics, unanswered, DLAB_MEASURED_SHARE, .label = "Unanswered requests",
+               .doc = "Share of requests that get too few replies, and keep waiting for a server that is "
+                      "paused for good."),
     DLAB_END,
 };
 
@@ -118,7 +121,7 @@ static const dlab_field call_columns[] = {
                .doc = "When it was finished or cancelled."),
     DLAB_FIELD(dlab_fanout_call, outcome, .choices = DLAB_NAMES(DLAB_FANOUT_OUTCOMES),
                .doc = "Whether its reply came first, came later than that of the other copy, or never: it "
-                      "was cancelled, or its server crashed."),
+                      "was cancelled, or its server crashed or stays paused."),
     DLAB_END,
 };
 static const dlab_field series_columns[] = {

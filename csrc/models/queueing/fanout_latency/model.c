@@ -215,6 +215,7 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
 static const dlab_when varying[] = {
     DLAB_WHEN("success_ratio completeness", "deadline or faults"),
     DLAB_WHEN("extra_load", "hedge_after or hedge_quantile"),
+    DLAB_WHEN("unanswered", "faults.kind = pause"),
     DLAB_WHEN("busy", "utilisation"),
     DLAB_WHEN_END,
 };

@@ -52,8 +52,7 @@ int dlab_fanout_open(dlab_fanout *fanout, const dlab_fanout_params *settings, dl
     if (settings->utilisation > 0) {
         const dlab_timeline_plan plan = { .faults = settings->faults,
                                           .nodes = settings->fanout * settings->replicas,
-                                          .kinds = DLAB_KINDS_NODE,
-                                          .pauses_must_end = true };
+                                          .kinds = DLAB_KINDS_NODE };
         if (dlab_wants(ctx, DLAB_FANOUT_SERIES_TABLE))
             fanout->requests = dlab_alloc(ctx, (size_t)settings->jobs, sizeof *fanout->requests);
         if (ctx->err.code || dlab_timeline_open(&fanout->faults, &plan, ctx)) return ctx->err.code;
@@ -146,6 +145,7 @@ void dlab_fanout_count(dlab_fanout *fanout, const int64_t *latencies)
     dlab_histogram_record(&results->latency, latency);
     dlab_ratio_add(&results->slow, latency > fanout->slow_after, 1);
     dlab_ratio_add(&results->success_ratio, latency <= deadline, 1);
+    results->unanswered.den++;
     results->completeness.num += (double)(in_time < fanout->needed ? in_time : fanout->needed);
     results->completeness.den += (double)calls;
     /* Straggling is the time from the end of a call to the end of its request, which still waits for other
@@ -172,6 +172,7 @@ void dlab_fanout_count_partial(dlab_fanout *fanout, const int64_t *latencies, in
     if (enough) dlab_histogram_record(&results->latency, latency);
     dlab_ratio_add(&results->slow, !enough || latency > fanout->slow_after, 1);
     dlab_ratio_add(&results->success_ratio, enough && latency <= fanout->deadline, 1);
+    results->unanswered.den++;
     results->completeness.num += (double)(in_time < fanout->needed ? in_time : fanout->needed);
     results->completeness.den += (double)fanout->calls;
     results->straggling.den += (double)fanout->calls * (double)latency;

@@ -142,6 +142,10 @@ const dlab_field dlab_flow_control_metric_fields[] = {
     DLAB_GROUP(dlab_flow_control_metrics, invariants, violation_fields),
     DLAB_FIELD(dlab_flow_control_metrics, blocked_arrivals, DLAB_COUNTED,
                .doc = "Number of items that the first stage did not take at once, including the warm-up."),
+    DLAB_FIELD(dlab_flow_control_metrics, unanswered, DLAB_MEASURED_SHARE, .label = "Unanswered items",
+               .doc =
+                   "Share of items that never leave, because of a pause without an end or a lack of memory. "
+                   "If a pause stops the source for good, it includes those that it cannot produce."),
     DLAB_END,
 };
 
@@ -223,26 +227,13 @@ const dlab_flow_control_stage *dlab_flow_control_stages(const dlab_flow_control 
     return stages;
 }
 
-/* A pause without an end would hold its items, so the run would never end. */
-static int check_faults(dlab_ref plan, const dlab_pool *pool, dlab_error *err)
-{
-    if (plan.count == 0 || plan.table >= pool->count) return DLAB_OK;
-    const dlab_fault_row *rows = (const dlab_fault_row *)pool->tables[plan.table].rows + plan.first;
-    for (uint32_t i = 0; i < plan.count; i++)
-        if (rows[i].kind == DLAB_FAULT_PAUSE && rows[i].duration.kind < 0)
-            return dlab_fail(err, DLAB_EINVAL,
-                             "faults: a pause needs a duration, or its items would never leave");
-    return DLAB_OK;
-}
-
 int dlab_flow_control_check(const dlab_flow_control *flow, const dlab_pool *pool, dlab_error *err)
 {
     const uint32_t stages = flow->per_stage.count > 0 ? flow->per_stage.count : (uint32_t)flow->stages;
     if (stages > DLAB_FLOW_CONTROL_STAGES_MAX)
         return dlab_fail(err, DLAB_ERANGE, "per_stage has %u rows; at most %d", stages,
                          DLAB_FLOW_CONTROL_STAGES_MAX);
-    if (dlab_faults_check_plan(flow->faults, stages + 1, pool, err) || check_faults(flow->faults, pool, err))
-        return err->code;
+    if (dlab_faults_check_plan(flow->faults, stages + 1, pool, err)) return err->code;
     const dlab_workload open = dlab_open_workload(&flow->workload, flow->workload.arrival_rate);
     return dlab_workload_check(&open, pool, err);
 }

@@ -86,6 +86,7 @@ typedef struct dlab_flow_control_metrics {
     dlab_ratio out_of_memory, time_to_out_of_memory;
     dlab_violations invariants;
     int64_t blocked_arrivals;
+    dlab_ratio unanswered;
 } dlab_flow_control_metrics;
 
 extern const dlab_field dlab_flow_control_metric_fields[];

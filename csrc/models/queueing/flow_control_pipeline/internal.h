@@ -114,6 +114,8 @@ typedef struct flow {
     int64_t departures, departures_in_time; /* in the measured time */
     /* Counts of the items that arrived in the measured time. */
     int64_t measured, measured_lost, measured_in_time;
+    int64_t unsent;       /* measured items that a source which is stopped for good cannot produce */
+    int64_t fault_events; /* in the scheduler */
     size_t latency_count;
     int64_t latencies[BLOCK]; /* not yet in the histogram */
     dlab_flow_control_total *totals;

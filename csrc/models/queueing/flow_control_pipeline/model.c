@@ -119,6 +119,7 @@ static const dlab_when varying[] = {
     DLAB_WHEN("loss", LOSES),
     DLAB_WHEN("success_ratio", "deadline or " LOSES),
     DLAB_WHEN("out_of_memory", "memory_limit"),
+    DLAB_WHEN("unanswered", "faults.kind = pause or memory_limit"),
     DLAB_WHEN_END,
 };
 
@@ -141,6 +142,7 @@ const dlab_model dlab_queueing_flow_control_pipeline = {
     .name = "queueing.flow_control_pipeline",
     .headline = "x=buffer:1:100 y=latency_mean by=arrival_rate:80|150 mode=drop_newest jobs=20000 reps=5",
     .essentials = "mode buffer arrival_rate service stages credits",
+    .results_version = 1,
     .varying = varying,
     .transients = DLAB_WHENS(DLAB_WHEN("latency", DLAB_LOAD_CHANGES)),
     .omissions = DLAB_OMISSIONS(

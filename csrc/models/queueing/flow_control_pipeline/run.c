@@ -1,11 +1,12 @@
 /* See flow_control_pipeline.h. Items arrive at the source, faults are injected, and what happens is measured:
  * latencies of the items that arrive in the measured time, rates and levels over that time. A paused stage
  * finishes what it has in service and begins nothing; a paused source hands nothing on; a slow stage takes
- * `amount` times as long for the work that it begins. The run ends when the last item has left, or when
- * memory runs out. */
+ * `amount` times as long for the work that it begins. The run ends when the last item has left, when
+ * the remaining ones are held for good, or when memory runs out. */
 #include <math.h>
 
 #include "engine/base/counts.h"
+#include "engine/sim/faults_patience.h"
 #include "engine/sim/open_workload.h"
 #include "models/queueing/flow_control_pipeline/internal.h"
 
@@ -27,6 +28,7 @@ static int schedule_fault(void *self, int64_t time, bool ends, uint32_t node, si
 {
     flow *pipeline = self;
     const uint32_t kind = ends ? EVENT_HEAL : EVENT_FAULT;
+    pipeline->fault_events++;
     (void)dlab_schedule_inline(&pipeline->scheduler, time, kind, node, process, 0, kind);
     return pipeline->ctx->err.code;
 }
@@ -71,6 +73,9 @@ static void set_counting(flow *pipeline, bool counting)
     update_total_averages(pipeline);
     *(counting ? &pipeline->from : &pipeline->until) = pipeline->scheduler.now;
     pipeline->counting = counting;
+    if (counting) return;
+    (void)dlab_intervals_close(&pipeline->intervals, pipeline->scheduler.now);
+    pipeline->intervals.end = INT64_MAX;
 }
 
 static int64_t draw_item_size(flow *pipeline)
@@ -132,8 +137,31 @@ static int handle_next_event(flow *pipeline)
         return dlab_flow_control_credit(pipeline, (int)event.node, event_stream(&event),
                                         event_credit(&event));
     case EVENT_DELIVERY: return dlab_flow_control_deliver(pipeline, (int)event.node, event_item(&event));
-    case EVENT_FAULT: return dlab_faults_begin(&pipeline->faults, event_process(&event));
-    default: return dlab_faults_end(&pipeline->faults, event_process(&event));
+    default:
+        pipeline->fault_events--;
+        return (event.kind == EVENT_FAULT ? dlab_faults_begin : dlab_faults_end)(&pipeline->faults,
+                                                                                 event_process(&event));
+    }
+}
+
+/* Run until no item is left, or until only faults have been pending for too long. */
+static void run_events(flow *pipeline)
+{
+    dlab_ctx *ctx = pipeline->ctx;
+    int64_t gives_up_at = -1; /* -1: items are moving */
+    while (is_running(pipeline)) {
+        if (pipeline->next_arrival != INT64_MAX ||
+            (int64_t)pipeline->scheduler.live > pipeline->fault_events) {
+            gives_up_at = -1;
+        } else {
+            if (gives_up_at < 0)
+                gives_up_at = dlab_faults_give_up_at(&pipeline->faults, pipeline->scheduler.now, 0);
+            if (dlab_peek_inline(&pipeline->scheduler) > gives_up_at) {
+                pipeline->unsent = pipeline->settings->jobs - pipeline->skip - pipeline->measured;
+                return;
+            }
+        }
+        if (dlab_step(ctx, 1) || handle_next_event(pipeline) || ctx->err.code) return;
     }
 }
 
@@ -209,14 +237,16 @@ static int report(flow *pipeline)
 {
     dlab_flow_control_metrics *out = pipeline->out;
     const double seconds = (double)(pipeline->until - pipeline->from) * 1e-9,
-                 measured = (double)pipeline->measured;
+                 measured = (double)(pipeline->measured + pipeline->unsent);
     if (pipeline->started != pipeline->served + pipeline->dropped + pipeline->inside)
         dlab_break(&out->invariants, DLAB_FLOW_CONTROL_ITEMS_CONSERVED);
-    out->offered = (dlab_ratio){ measured, seconds };
+    out->offered = (dlab_ratio){ (double)pipeline->measured, seconds };
     out->throughput = (dlab_ratio){ (double)pipeline->departures, seconds };
     out->goodput = (dlab_ratio){ (double)pipeline->departures_in_time, seconds };
     out->success_ratio = (dlab_ratio){ (double)pipeline->measured_in_time, measured };
     out->loss = (dlab_ratio){ (double)pipeline->measured_lost, measured };
+    out->unanswered =
+        (dlab_ratio){ measured - (double)(pipeline->measured_lost + out->latency.count), measured };
     out->source_blocked = (dlab_ratio){ fmin(pipeline->stations[0].blocked_time, seconds), seconds };
     out->in_system_mean = (dlab_ratio){ pipeline->inside_time, seconds };
     out->memory_mean = (dlab_ratio){ pipeline->bytes_time, seconds };
@@ -258,8 +288,7 @@ int dlab_flow_control_run(const dlab_flow_control *settings, dlab_flow_control_b
         open_flow(pipeline) == DLAB_OK) {
         pipeline->plain = dlab_flow_control_is_plain(pipeline);
         if (pipeline->plain) dlab_flow_control_plain_run(pipeline);
-        while (!pipeline->plain && is_running(pipeline))
-            if (dlab_step(ctx, 1) || handle_next_event(pipeline) || ctx->err.code) break;
+        else run_events(pipeline);
         if (pipeline->counting) set_counting(pipeline, false);
         record_latencies(pipeline);
         if (ctx->err.code == DLAB_OK) (void)report(pipeline);

@@ -179,11 +179,18 @@ int dlab_queueing_network_end_request(simulation *sim, uint32_t request_id, int 
     return has_client ? continue_client(sim, client, failed) : DLAB_OK;
 }
 
+/* Return true if some requests may never end: stations are deadlocked, or a fault has no end. */
+static bool may_hang(const simulation *sim)
+{
+    return sim->deadlock >= 0 || (sim->faults.in_progress > 0 && sim->faults.due == INT64_MAX);
+}
+
 /* Return true if the run has stopped sending requests and only drains. Stopping the load lets the run end
- * even if some requests starve or are deadlocked. */
+ * even if some requests starve, are deadlocked or wait for a fault. */
 static bool is_draining(const simulation *sim)
 {
-    return sim->events.now >= sim->until && (sim->deadlock >= 0 || sim->events.now >= sim->last_send);
+    return sim->events.now >= sim->until &&
+           (sim->deadlock >= 0 || sim->faults.in_progress > 0 || sim->events.now >= sim->last_send);
 }
 
 /* Draw the ns until the next request of an open class, before changes of the load. */
@@ -234,8 +241,8 @@ static int send(simulation *sim, uint32_t client_id)
 /* Begin or end a pause of all stations, and schedule the opposite event. */
 static int pause(simulation *sim, bool begins)
 {
-    /* A deadlocked run ends only when no event is left, so the pauses must stop too. */
-    if (begins && sim->deadlock >= 0 && is_draining(sim)) return DLAB_OK;
+    /* A run with requests that hang ends only when no event is left, so the pauses must stop too. */
+    if (begins && may_hang(sim) && is_draining(sim)) return DLAB_OK;
     sim->paused = begins;
     if (dlab_recording(sim->ctx)) dlab_queueing_network_show_pause(sim);
     for (station *node = sim->stations; node < sim->stations + sim->net->stations; node++)
@@ -278,21 +285,27 @@ static int open_faults(simulation *sim)
                                       .nodes = sim->net->stations,
                                       .kinds = DLAB_KINDS_NODE,
                                       .names = names,
-                                      .until = sim->until };
+                                      .calm_from = sim->until };
     for (int k = 0; k < sim->net->stations; k++)
         names[k] = (dlab_node_group){ sim->net->station[k].name.text, 1 };
     return dlab_cursor_open_plan(&sim->faults, &plan, sim->ctx) ? sim->ctx->err.code
                                                                 : schedule_next_fault(sim);
 }
 
-/* Emit the intervals of the series that end by this time. */
+/* Emit the intervals of the series that end by this time; at the end of the measured time, the last one too. */
 static int emit_intervals(simulation *sim, int64_t time)
 {
     sim->row.nodes_up = 0;
     for (int k = 0; k < sim->net->stations; k++) sim->row.nodes_up += !sim->paused && sim->stations[k].up;
+    if (time >= sim->until) {
+        (void)dlab_intervals_close(&sim->intervals, sim->until);
+        sim->intervals.end = INT64_MAX;
+    }
     while (time >= sim->intervals.end)
-        if (dlab_intervals_next(&sim->intervals)) return sim->ctx->err.code;
-    return DLAB_OK;
+        if (dlab_intervals_next(&sim->intervals)) break;
+    const bool is_last = sim->intervals.end > sim->until && time < sim->until;
+    sim->next_row = is_last ? sim->until : sim->intervals.end;
+    return sim->ctx->err.code;
 }
 
 /* Prepare the distributions and random streams, and schedule the first pause. */
@@ -393,7 +406,7 @@ static int handle_next_event(simulation *sim)
     /* Without an error, must_continue has made sure that an event is left. */
     if (!dlab_next_inline(&sim->events, INT64_MAX, &event))
         return DLAB_CHECK(&sim->ctx->err, sim->ctx->err.code != DLAB_OK);
-    if (event.time >= sim->intervals.end && emit_intervals(sim, event.time)) return sim->ctx->err.code;
+    if (event.time >= sim->next_row && emit_intervals(sim, event.time)) return sim->ctx->err.code;
     switch (event.kind) {
     case FAULT: return apply_fault(sim);
     case SEND: return send(sim, event.node);
@@ -406,7 +419,7 @@ static int handle_next_event(simulation *sim)
 /* Return true while the measured time lasts, or while a request that fell due in it can still end. */
 static inline bool must_continue(simulation *sim)
 {
-    if (sim->awaited > 0) return sim->deadlock < 0 || sim->events.live > 0;
+    if (sim->awaited > 0) return sim->events.live > 0;
     return dlab_peek_inline(&sim->events) < sim->until;
 }
 
@@ -444,8 +457,7 @@ int dlab_queueing_network_simulate(const dlab_queueing_network_layout *net,
     for (int k = 0; k < net->stations && ctx->err.code == DLAB_OK; k++)
         dlab_queueing_network_measure_station(sim, &sim->stations[k]);
     measured->deadlock = sim->deadlock < sim->until ? seconds_or_nan(sim->deadlock) : NAN;
-    if (ctx->err.code == DLAB_OK && emit_intervals(sim, sim->events.now) == DLAB_OK)
-        (void)dlab_intervals_close(&sim->intervals, sim->events.now);
+    if (ctx->err.code == DLAB_OK) (void)emit_intervals(sim, sim->until);
     ctx->fingerprint = sim->events.fingerprint;
     dlab_scheduler_close(&sim->events);
     for (int k = 0; k < net->stations && sim->stations != NULL; k++)

@@ -84,6 +84,7 @@ typedef struct simulation {
         patience_rng;  /* each station's queue has one too */
     int64_t awaited;   /* requests in the network that fell due before `until` */
     int64_t sent;      /* requests so far */
+    int64_t next_row;  /* no row of the series is due before this time */
     int64_t deadlock;  /* time of the first deadlock; -1: none */
     int64_t last_send; /* no request is sent from then on */
     bool paused, overloaded;

@@ -39,7 +39,7 @@ typedef struct metrics {
     double throughput_bound, response_bound, knee;
     dlab_ratio success_ratio, loss, abandonment;
     bool deadlocked;
-    dlab_ratio deadlock_time;
+    dlab_ratio deadlock_time, unanswered;
 } metrics;
 
 typedef struct station_load_row {

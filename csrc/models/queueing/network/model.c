@@ -57,7 +57,7 @@ static const dlab_field param_fields[] = {
     DLAB_FIELD(params, faults, .table = &dlab_faults_table, .group = "Faults", .when = SIMULATED,
                .doc = "Faults of the kinds crash, pause and slow; a node is a station, by name or row. "
                       "Requests that are at a crashed station or reach it fail, and a closed client then "
-                      "waits for at least its mean service demand. All faults end at `duration`."),
+                      "waits for at least its mean service demand. No fault begins after `duration`."),
     DLAB_BUG_FIELD,
     DLAB_END,
 };
@@ -106,6 +106,9 @@ static const dlab_field metric_fields[] = {
     DLAB_FIELD(metrics, deadlock_time, .unit = "s", .max = INFINITY, .may_be_nan = true,
                .label = "Time of the deadlock",
                .doc = "Time of the first deadlock, counted from the start of the run; NaN without one."),
+    DLAB_FIELD(
+        metrics, unanswered, DLAB_MEASURED_SHARE, .label = "Unanswered requests",
+        .doc = "Share of the requests sent that never end, because of a deadlock or a pause without an end."),
     DLAB_END,
 };
 
@@ -377,6 +380,7 @@ static const dlab_when varying[] = {
     DLAB_WHEN("success_ratio", "faults or " LIMITED),
     DLAB_WHEN("loss", "faults or capacity or queue"),
     DLAB_WHEN("abandonment", "patience"),
+    DLAB_WHEN("unanswered", "when_full = block or faults.kind = pause"),
     DLAB_WHEN("deadlocked deadlock_time", "when_full = block"),
     DLAB_WHEN_END,
 };
@@ -413,7 +417,7 @@ const dlab_model dlab_queueing_network = {
     .source =
         "Jackson (Management Science 10(1), 1963); Buzen (Comm. ACM 16(9), 1973); Baskett, Chandy, Muntz and "
         "Palacios (J. ACM 22(2), 1975); Reiser and Lavenberg (J. ACM 27(2), 1980)",
-    .results_version = 1,
+    .results_version = 2,
     .conditions = conditions,
     .outputs = output_tables,
     .bugs = bugs,

@@ -139,7 +139,7 @@ static int run_exactly(const params *settings, const dlab_queueing_network_layou
     const bool overloaded = dlab_queueing_network_is_overloaded(net, 1);
     results->throughput.den = 1;
     results->success_ratio = (dlab_ratio){ 2, 2 }; /* a denominator of 1 would be read as one yes/no trial */
-    results->loss = results->abandonment = (dlab_ratio){ 0, 2 };
+    results->loss = results->abandonment = results->unanswered = (dlab_ratio){ 0, 2 };
     results->response = (dlab_ratio){ overloaded ? INFINITY : response_sum / results->throughput.num, 1 };
     return DLAB_OK;
 }
@@ -186,6 +186,8 @@ static int run_events(const params *settings, const dlab_queueing_network_layout
             (double)counts->outcomes[DLAB_OUTCOME_SERVED] / (double)counts->requests;
     }
     results->loss.den = results->abandonment.den = results->success_ratio.den;
+    const double ended = results->success_ratio.num + results->loss.num + results->abandonment.num;
+    results->unanswered = (dlab_ratio){ results->success_ratio.den - ended, results->success_ratio.den };
     results->deadlocked = !isnan(measured.deadlock);
     if (results->deadlocked) results->deadlock_time = (dlab_ratio){ measured.deadlock, 1 };
     results->omitted = (dlab_ratio){ (double)measured.omitted, (double)measured.due };

@@ -25,6 +25,7 @@ typedef struct metrics {
         merge_error;
     dlab_ratio sketch_bytes, recorded, late, late_windows;
     dlab_histogram latency, true_latency;
+    dlab_ratio unanswered;
 } metrics;
 
 typedef struct windows_row {

@@ -55,7 +55,8 @@ static const dlab_field param_fields[] = {
         params, faults, .table = &dlab_faults_table, .group = "Faults",
         .doc =
             "Faults of the kinds crash, pause and slow; node i is server i. A crash loses the sketch of the "
-            "current window, and requests begin again after the restart. All faults end with the schedule."),
+            "current window, and requests begin again after the restart. No fault begins after the "
+            "schedule."),
     DLAB_BUG_FIELD,
     DLAB_DURATION_FIELD(params, "jobs", .group = "Requests", .low = 10, .high = 1000),
     DLAB_END,
@@ -101,6 +102,9 @@ static const dlab_field metric_fields[] = {
                .doc = "Recorded latency."),
     DLAB_FIELD(metrics, true_latency, .unit = "s", .display = "ms", .max = INFINITY,
                .doc = "Time that users wait, from when their request was due to the reply."),
+    DLAB_FIELD(metrics, unanswered, DLAB_MEASURED_SHARE, .label = "Unanswered requests",
+               .doc = "Share of requests that get no reply, because their server is down for good. A true "
+                      "quantile that falls among them is infinite."),
     DLAB_END,
 };
 
@@ -118,7 +122,8 @@ static const dlab_field windows_columns[] = {
 static const dlab_field events_columns[] = {
     DLAB_FIELD(events_row, due, .unit = "s", .max = INFINITY, .doc = "Time at which the request was due."),
     DLAB_FIELD(events_row, server, DLAB_COUNTED, .doc = "Number of its server."),
-    DLAB_FIELD(events_row, true_latency, DLAB_MEASURED_TIME, .doc = "Time that its user waits."),
+    DLAB_FIELD(events_row, true_latency, DLAB_MEASURED_TIME,
+               .doc = "Time that its user waits; NaN without a reply."),
     DLAB_FIELD(events_row, latency, DLAB_MEASURED_TIME,
                .doc = "Recorded latency; NaN if the request was skipped, or a crash lost the record."),
     DLAB_END,
@@ -207,6 +212,7 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
 static const dlab_when varying[] = {
     DLAB_WHEN("merge_error", "aggregation != merge or sketch = tdigest or bug != none"),
     DLAB_WHEN("recorded", "load = skipping or faults"),
+    DLAB_WHEN("unanswered", "faults"),
     DLAB_WHEN_END,
 };
 

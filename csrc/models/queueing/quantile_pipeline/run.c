@@ -94,7 +94,8 @@ static double true_in_window(const pipeline *monitor)
                   count = dlab_traffic_from(traffic, (monitor->window_index + 1) * monitor->width) - from;
     if (count == 0) return NAN;
     const size_t rank = (size_t)dlab_quantile_rank(count, monitor->settings->quantile);
-    return 1e-9 * (double)dlab_value_of_rank(monitor->measured.latency + from, (size_t)count, rank);
+    const int64_t value = dlab_value_of_rank(monitor->measured.latency + from, (size_t)count, rank);
+    return value < DLAB_TIME_MAX ? 1e-9 * (double)value : INFINITY;
 }
 
 static int64_t window_end(const pipeline *monitor)
@@ -117,7 +118,7 @@ static DLAB_SCENE_CALL void show_window(const pipeline *monitor, double quantile
                             true_in_window(monitor) };
     for (int64_t i = dlab_traffic_from(traffic, monitor->window_index * monitor->width); i < until; i++) {
         const int64_t answered = dlab_later(dlab_traffic_due(traffic, i), monitor->measured.latency[i]);
-        if (answered > window.answered) window.answered = answered;
+        if (answered > window.answered && answered < DLAB_TIME_MAX) window.answered = answered;
     }
     dlab_quantile_pipeline_show_window(monitor->ctx->scene, &window);
 }
@@ -192,12 +193,15 @@ static int exact_value(pipeline *monitor, int64_t rank, double *seconds)
     uint32_t bucket = dlab_histogram_index(histogram->min);
     size_t below = 0, count = 0;
     *seconds = NAN;
+    const int64_t jobs = monitor->settings->traffic.jobs;
+    if (rank > histogram->count && rank <= jobs) *seconds = INFINITY; /* that request is unanswered */
     if (rank < 1 || rank > histogram->count) return DLAB_OK;
     while (below + histogram->cells.counts[bucket] < (size_t)rank) below += histogram->cells.counts[bucket++];
     int64_t *inside = dlab_alloc(monitor->ctx, histogram->cells.counts[bucket], sizeof *inside);
     if (inside == NULL) return monitor->ctx->err.code;
-    for (int64_t i = 0; i < histogram->count; i++)
-        if (dlab_histogram_index(monitor->measured.latency[i]) == bucket)
+    for (int64_t i = 0; i < jobs; i++)
+        if (monitor->measured.latency[i] < DLAB_TIME_MAX &&
+            dlab_histogram_index(monitor->measured.latency[i]) == bucket)
             inside[count++] = monitor->measured.latency[i];
     *seconds = 1e-9 * (double)dlab_value_of_rank(inside, count, (size_t)rank - below);
     return dlab_step(monitor->ctx, (uint64_t)histogram->count / 500);
@@ -244,13 +248,26 @@ static int evaluate(pipeline *monitor)
     return dlab_step(monitor->ctx, (uint64_t)count / 500);
 }
 
+/* Record the latencies between each unanswered request and the next. */
+static void record_true_latencies(pipeline *monitor)
+{
+    const int64_t *latency = monitor->measured.latency, jobs = monitor->settings->traffic.jobs;
+    metrics *results = monitor->results;
+    for (int64_t first = 0, end; first < jobs; first = end + 1) {
+        end = monitor->measured.faults != NULL ? first : jobs;
+        while (end < jobs && latency[end] < DLAB_TIME_MAX) end++;
+        dlab_histogram_record_all(&results->true_latency, latency + first, (size_t)(end - first));
+    }
+    results->unanswered = (dlab_ratio){ (double)(jobs - results->true_latency.count), (double)jobs };
+}
+
 static int emit_requests(const pipeline *monitor)
 {
     const dlab_traffic *traffic = &monitor->settings->traffic;
     for (int64_t i = 0; i < traffic->jobs && dlab_wants(monitor->ctx, EVENTS_TABLE); i++) {
-        const int64_t recorded = monitor->measured.recorded[i];
+        const int64_t recorded = monitor->measured.recorded[i], latency = monitor->measured.latency[i];
         const events_row row = { dlab_seconds(dlab_traffic_due(traffic, i)), i % traffic->servers,
-                                 dlab_seconds(monitor->measured.latency[i]),
+                                 latency < DLAB_TIME_MAX ? dlab_seconds(latency) : NAN,
                                  recorded < 0 ? NAN : dlab_seconds(recorded) };
         if (dlab_step(monitor->ctx, i % 16 == 0) || dlab_emit(monitor->ctx, EVENTS_TABLE, &row))
             return monitor->ctx->err.code;
@@ -302,7 +319,6 @@ int dlab_quantile_pipeline_run(const params *settings, const dlab_traffic *traff
         monitor->run_end =
             dlab_quantile_pipeline_show_replies(settings, &monitor->measured, monitor->width, ctx);
     }
-    dlab_histogram_record_all(&monitor->results->true_latency, monitor->measured.latency,
-                              (size_t)settings->traffic.jobs);
+    record_true_latencies(monitor);
     return process_records(monitor) ? explain_memory(monitor) : evaluate(monitor);
 }

@@ -12,7 +12,6 @@
 #include <distlab/sampler_inline.h>
 
 #include "engine/frame/load_changes.h"
-#include "engine/frame/unfinished.h"
 #include "models/queueing/station/events.h"
 #include "engine/base/ziggurat.h"
 #include "engine/sim/think.h"
@@ -36,7 +35,7 @@ static int64_t now_of(const events *v) { return v->servers.scheduler.now; }
 
 static bool from_outside(const events *v)
 {
-    return v->load == DLAB_LOAD_OPEN || v->load == DLAB_LOAD_PARTLY_OPEN;
+    return v->load != DLAB_LOAD_CLOSED && v->load != DLAB_LOAD_PACED;
 }
 
 /* Arrivals from outside are generated in order of time, so they bypass the scheduler. */
@@ -69,6 +68,8 @@ static int64_t draw_session(events *v)
 /* A client's job has left the station: schedule its next job, or end its session. */
 INLINE int continue_client(events *v, uint32_t index)
 {
+    if (v->pool != NULL)
+        return dlab_client_pool_release(v->pool) ? schedule(v, now_of(v), DLAB_EVENT_CLIENT, 0) : DLAB_OK;
     client *c = &v->clients.rows[index];
     if (v->load == DLAB_LOAD_PACED)
         return schedule(v, c->next_intended > now_of(v) ? c->next_intended : now_of(v), DLAB_EVENT_CLIENT,
@@ -85,6 +86,8 @@ static int open_clients(events *v)
 {
     const dlab_workload *w = &v->setup->station.workload;
     v->next_arrival = INT64_MAX;
+    if (w->load == DLAB_LOAD_POOLED && (v->pool = dlab_client_pool_open(w, v->ctx)) == NULL)
+        return v->ctx->err.code;
     if (from_outside(v)) return next_arrival(v);
     for (int64_t i = 0; i < w->clients; i++) {
         const uint32_t c = new_client(v);
@@ -141,19 +144,27 @@ static void measure_unserved(events *v, const dlab_job *j, int outcome)
     m->unserved_wait += now_of(v) - (v->from_intended ? j->intended : j->arrival) - (j->work - j->left);
 }
 
+/* Count the stay of a job until now, as far as it lies in the window. Before that opens, `until` is 0. */
+static void measure_stay(events *v, const dlab_job *j)
+{
+    dlab_measure_stay(v->m, v->from_intended ? j->intended : j->arrival, v->m->on ? now_of(v) : v->m->until);
+}
+
 /* A job leaves the station with this outcome. */
 INLINE int leave(events *v, dlab_job *j, int outcome, bool simple)
 {
-    const bool measured = j->number >= v->skip;
+    const bool measured = j->number >= v->follows_from;
     v->present -= outcome != DLAB_OUTCOME_LOST;
     v->unfinished -= measured;
+    if (!simple && v->m->cuts_stays) measure_stay(v, j);
     if (outcome == DLAB_OUTCOME_LOST) v->m->lost += measured;
     if (measured && outcome > DLAB_OUTCOME_LOST) measure_unserved(v, j, outcome);
     if (outcome == DLAB_OUTCOME_SERVED) {
         dlab_served *const s = &v->served;
         const size_t i = s->count++;
         const int64_t now = now_of(v);
-        s->job[i] = j->number;
+        /* A starved job of the warm-up counts with the first batch. */
+        s->job[i] = !simple && measured && j->number < v->skip ? v->skip : j->number;
         s->latency[i] = now - (!simple && v->from_intended ? j->intended : j->arrival);
         s->work[i] = j->work;
         s->departure[i] = now;
@@ -216,15 +227,22 @@ __attribute__((noinline)) void dlab_station_draw_jobs(events *v)
 
 /* Open or close the window of measurement. It runs from the last arrival of the warm-up to the last arrival
  * of the run. */
-static __attribute__((noinline)) void mark_window(events *v)
+static __attribute__((noinline)) void mark_window(events *v, bool opens)
 {
     dlab_measure *m = v->m;
     measure_served(v);
-    m->on = v->next_mark < v->jobs - 1;
-    *(m->on ? &m->from : &m->until) = now_of(v);
+    m->on = opens;
+    *(opens ? &m->from : &m->until) = now_of(v);
     m->busy = dlab_servers_used(&v->servers) - m->busy;
     dlab_load_end(v->ctx, dlab_seconds(now_of(v))); /* the last job sets the last mark */
-    v->next_mark = v->jobs - 1;
+    if (v->pool == NULL) v->next_mark = v->jobs - 1;
+    if (opens || v->load != DLAB_LOAD_CLOSED) return;
+
+    /* A client that has waited since the warm-up has no measured job, so follow the one that it has. */
+    const int64_t unsent = v->jobs - (v->started > v->skip ? v->started : v->skip);
+    m->starved = v->present - (v->unfinished - unsent);
+    v->unfinished += m->starved;
+    v->follows_from = 0;
 }
 
 /* Every job that is let in draws its patience; one that is served at once does not need it. */
@@ -247,7 +265,7 @@ INLINE int arrive(events *v, uint32_t client_index, int64_t intended, bool simpl
     if (!simple && number >= v->jobs) return DLAB_OK; /* the run is draining */
     const size_t drawn = (uint64_t)number % BLOCK;
     if (__builtin_expect(drawn == 0, 0)) dlab_station_draw_jobs(v);
-    if (__builtin_expect(number == v->next_mark, 0)) mark_window(v);
+    if (__builtin_expect(number == v->next_mark, 0)) mark_window(v, number < v->jobs - 1);
     dlab_job *const j = dlab_line_new_job(&f->line, v->ctx);
     if (j == NULL) return v->ctx->err.code;
     v->started = number + 1;
@@ -268,8 +286,20 @@ INLINE int arrive(events *v, uint32_t client_index, int64_t intended, bool simpl
     return !simple && f->impatient ? admit_impatient(v, j) : dlab_servers_admit(f, j, simple);
 }
 
+/* A job of a pooled load falls due. These times, and not those of sending, mark the window. */
+static __attribute__((noinline)) int arrive_at_pool(events *v)
+{
+    if (++v->due == v->skip || v->due == v->jobs) mark_window(v, v->due < v->jobs);
+    if (dlab_client_pool_arrive(v->pool) && schedule(v, now_of(v), DLAB_EVENT_CLIENT, 0))
+        return v->ctx->err.code;
+    if (v->due < v->jobs) return next_arrival(v);
+    v->next_arrival = INT64_MAX;
+    return DLAB_OK;
+}
+
 INLINE int arrive_from_outside(events *v, bool simple)
 {
+    if (!simple && v->pool != NULL) return arrive_at_pool(v);
     uint32_t session = 0;
     if (!simple && v->load == DLAB_LOAD_PARTLY_OPEN) {
         session = new_client(v);
@@ -284,10 +314,13 @@ INLINE int arrive_from_outside(events *v, bool simple)
 
 INLINE int arrive_from_client(events *v, uint32_t index)
 {
-    client *c = &v->clients.rows[index];
-    const int64_t intended = v->load == DLAB_LOAD_PACED ? c->next_intended : now_of(v);
-    if (v->load == DLAB_LOAD_PACED) c->next_intended += dlab_sample_ns_inline(&v->pace, &v->client_rng);
-    return arrive(v, index, intended, false);
+    int64_t intended = v->pool != NULL ? dlab_client_pool_take(v->pool, v->ctx) : now_of(v);
+    if (v->load == DLAB_LOAD_PACED) {
+        client *c = &v->clients.rows[index];
+        intended = c->next_intended;
+        c->next_intended += dlab_sample_ns_inline(&v->pace, &v->client_rng);
+    }
+    return v->ctx->err.code ? v->ctx->err.code : arrive(v, index, intended, false);
 }
 
 static int pause_or_resume(events *v, bool pause)
@@ -472,7 +505,7 @@ static bool is_simple(const events *v)
 {
     const dlab_servers *f = &v->servers;
     return sizeof(size_t) >= 8 && (f->few || f->shares) && !f->impatient &&
-           v->setup->station.pause.kind < 0 && !v->reports_departures && !v->watched;
+           v->setup->station.pause.kind < 0 && !v->reports_departures && !v->watched && !v->m->cuts_stays;
 }
 
 static __attribute__((noinline, flatten)) int run_simple(events *v)
@@ -483,17 +516,62 @@ static __attribute__((noinline, flatten)) int run_simple(events *v)
     return DLAB_OK;
 }
 
+/* Whether the open jobs will never leave: only faults and pauses are pending, and have been for too long. */
+static __attribute__((noinline)) bool is_stalled(events *v)
+{
+    const dlab_servers *f = &v->servers;
+    const bool serves = f->in_service > 0 && f->servers > 0;
+    if (!serves && v->next_arrival == INT64_MAX) {
+        const int64_t next = next_scheduled(v);
+        const int64_t upkeep = (v->setup->station.pause.kind >= 0) + (v->faults->cursor.due != INT64_MAX);
+        if ((int64_t)f->scheduler.live <= upkeep && v->impatient.soonest == INT64_MAX) {
+            if (v->stopped_at < 0) v->stopped_at = now_of(v);
+            return next == INT64_MAX ||
+                   next > dlab_timeline_give_up_at(v->faults->cursor.timeline, v->stopped_at);
+        }
+    }
+    v->stopped_at = -1;
+    return false;
+}
+
+/* Count the open jobs as unanswered. Clients that all wait end the window, with their other jobs unsent. */
+static void count_unanswered(events *v)
+{
+    dlab_measure *m = v->m;
+    if (v->pool == NULL && v->started < v->jobs) {
+        if (!m->on) mark_window(v, true);
+        mark_window(v, false);
+        m->unsent = v->jobs - (v->started > v->skip ? v->started : v->skip);
+    }
+    m->unanswered = v->unfinished;
+}
+
+/* Count the stays of the jobs that are left at the end. This empties the queue. */
+static void measure_open_stays(events *v)
+{
+    dlab_servers *f = &v->servers;
+    for (uint32_t k = 0; k < f->in_service && !f->shares; k++) measure_stay(v, f->serving[k]);
+    for (uint32_t k = 0; v->faults != NULL && k < v->faults->count; k++)
+        if (v->faults->slots[k].state.paused && v->faults->slots[k].job != NULL)
+            measure_stay(v, v->faults->slots[k].job);
+    for (const dlab_job *j; (j = dlab_servers_evict(f)) != NULL;) measure_stay(v, j);
+}
+
 static int events_run(events *v)
 {
     dlab_ctx *const ctx = v->ctx;
     const bool splits = ctx->splitting != NULL;
     if (!splits && is_simple(v) && run_simple(v)) return ctx->err.code;
-    while (v->unfinished > 0)
+    while (v->unfinished > 0) {
         if (dlab_step(ctx, 1) || one_event(v, false) || (v->watched && record_event(v)) ||
             (splits && dlab_splitting_step(ctx, v)))
             return ctx->err.code;
+        if (v->faults != NULL && is_stalled(v)) break;
+    }
+    if (v->unfinished > 0) count_unanswered(v);
+    if (v->m->cuts_stays) measure_open_stays(v);
     measure_served(v);
-    v->m->arrivals = v->m->measured;
+    v->m->arrivals = v->m->measured - v->m->unsent;
     return v->series != NULL ? dlab_queue_series_close(v->series, ctx) : DLAB_OK;
 }
 
@@ -510,19 +588,19 @@ int dlab_station_by_events(const dlab_station_setup *setup, dlab_measure *m, dla
                    .ctx = ctx,
                    .jobs = setup->jobs,
                    .skip = setup->skip,
+                   .follows_from = setup->skip,
+                   .stopped_at = -1,
                    .capacity = capacity_of(&setup->station),
                    .unfinished = m->measured,
                    .next_mark = (setup->skip > 0 ? setup->skip : setup->jobs) - 1,
                    .load = setup->station.workload.load,
                    .from_intended = setup->station.measure_from == DLAB_FROM_INTENDED };
+    if (v->load == DLAB_LOAD_POOLED) v->next_mark = -1;
     dlab_impatient_open(&v->impatient);
     v->describes_jobs = dlab_wants(ctx, DLAB_JOBS_TABLE) || dlab_policy_is_own(setup->station.discipline);
     v->reports_departures = v->load != DLAB_LOAD_OPEN || v->describes_jobs || dlab_recording(ctx);
     m->on = m->skip == 0;
     if (open_servers(v) == DLAB_OK && open_events(v) == DLAB_OK) (void)events_run(v);
-    /* All measured jobs have left, so those that are present have been there since the warm-up. */
-    if (v->load == DLAB_LOAD_CLOSED && v->unfinished == 0)
-        dlab_account_for_starvation(ctx, v->present, setup->station.workload.clients, "latency");
     ctx->fingerprint = v->servers.scheduler.fingerprint;
     dlab_scheduler_close(&v->servers.scheduler);
     dlab_rows_free(&v->clients, ctx->arena.memory);

@@ -3,6 +3,7 @@
 #define DISTLAB_QUEUEING_STATION_EVENTS_H
 #include "engine/containers/pool.h"
 #include "engine/scene/scene.h"
+#include "engine/sim/client_pool.h"
 #include "models/queueing/station/impatient.h"
 #include "models/queueing/station/server_faults.h"
 #include "models/queueing/station/station.h"
@@ -52,7 +53,11 @@ typedef struct events {
     dlab_server_faults *faults;       /* NULL: no plan, and no scene that follows the servers */
     struct dlab_station_scene *scene; /* NULL: nobody records */
     dlab_shedder shedder;             /* only used to hold the user's admission policy */
-    int64_t shed_job;                 /* number of the job that the policy last rejected or dropped */
+    dlab_client_pool *pool;           /* NULL: the load is not pooled */
+    int64_t due;                      /* pooled: jobs that have fallen due */
+    int64_t follows_from; /* the first job that is measured: `skip`, or 0 once starved ones are followed */
+    int64_t stopped_at;   /* since when only faults and pauses have been pending; -1: more is */
+    int64_t shed_job;     /* number of the job that the policy last rejected or dropped */
 } events;
 
 /* Draw the classes and service times of the block of jobs that the next one belongs to. */

@@ -94,7 +94,7 @@ const dlab_field dlab_station_fields[] = {
                .doc = "Share of `jobs` at the start that is simulated but not measured."),
     DLAB_FIELD(dlab_station, warmup_jobs, .dflt = 0, .max = 1e10, .high = 20000, .label = "Warm-up jobs",
                .doc = "Number of arrivals before `jobs` that are simulated but not measured."),
-    DLAB_FIELD(dlab_station, measure_from, .choices = measure_froms, .when = "load = paced",
+    DLAB_FIELD(dlab_station, measure_from, .choices = measure_froms, .when = "load = paced|pooled",
                .label = "Start of the measured latency",
                .doc = "Start of the latency: when a job was due to be sent (intended), or when it was sent. "
                       "The latter hides the delays of clients (coordinated omission)."),
@@ -114,9 +114,9 @@ const dlab_field dlab_station_metric_fields[] = {
     DLAB_FIELD(dlab_station_metrics, offered, DLAB_MEASURED_RATE, .label = "Offered load",
                .doc = "Arrivals per second, including lost jobs."),
     DLAB_FIELD(dlab_station_metrics, throughput, DLAB_MEASURED_RATE,
-               .doc =
-                   "Departures per second while the measured jobs arrive. With the recursion (see `method`): "
-                   "between the departures of the first and the last served job."),
+               .doc = "Departures per second while the measured jobs arrive. With the recursion (see "
+                      "`method`) and no overload: "
+                      "between the departures of the first and the last served job."),
     DLAB_FIELD(dlab_station_metrics, goodput, DLAB_MEASURED_RATE,
                .doc = "Departures per second of jobs that meet the deadline."),
     DLAB_FIELD(dlab_station_metrics, success_ratio, DLAB_MEASURED_SHARE, .label = "Successful jobs",
@@ -135,6 +135,9 @@ const dlab_field dlab_station_metric_fields[] = {
     DLAB_FIELD(dlab_station_metrics, in_system_mean, .max = INFINITY, .may_be_nan = true,
                .label = "Mean jobs in the system",
                .doc = "Mean number of jobs waiting or in service, counted in the same way."),
+    DLAB_FIELD(dlab_station_metrics, unanswered, DLAB_MEASURED_SHARE, .label = "Unanswered jobs",
+               .doc = "Share of jobs that never leave, because of a pause without an end. Once all clients "
+                      "wait like this, it includes those that they cannot send."),
     DLAB_END,
 };
 

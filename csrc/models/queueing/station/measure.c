@@ -9,7 +9,8 @@
 void dlab_measure_open(dlab_measure *m, const dlab_station_setup *setup)
 {
     *m = (dlab_measure){ .skip = setup->skip, .measured = setup->jobs - setup->skip, .first_job = -1 };
-    m->by_window = !dlab_station_is_recursive(setup);
+    m->cuts_stays = setup->cuts_stays;
+    m->by_window = setup->cuts_stays || !dlab_station_is_recursive(setup);
     m->deadline = isinf(setup->station.deadline) ? INT64_MAX : (int64_t)(setup->station.deadline * 1e9 + 0.5);
     m->batches = m->measured >= 2 * DLAB_BATCH_COUNT ? DLAB_BATCH_COUNT : 1;
 }
@@ -172,13 +173,13 @@ void dlab_measure_close(const dlab_measure *m, int64_t servers, bool service_is_
     const double left_in = (double)(m->last_departure - m->first_departure) * 1e-9;
     const double waits = (double)(wait_sum + m->unserved_wait) * 1e-9;
     const double work = (double)m->work_sum * 1e-9;
-    const double served = (double)m->served, arrivals = (double)m->arrivals;
+    const double served = (double)m->served, jobs = (double)(m->arrivals + m->starved + m->unsent);
     const double after_first = m->served > 1 && left_in > 0 ? served - 1 : 0; /* departures in that time */
     const double capacity = arrived_in * (double)servers;
     out->wait = wait_estimate(m, wait_sum);
     out->wait_probability = (dlab_ratio){ (double)m->waited, served };
     out->utilisation = (dlab_ratio){ fmin((double)m->busy * 1e-9, capacity), capacity };
-    out->offered = (dlab_ratio){ arrivals, arrived_in };
+    out->offered = (dlab_ratio){ (double)m->arrivals, arrived_in };
     out->throughput = (dlab_ratio){ after_first, after_first > 0 ? left_in : 0 };
     out->goodput = (dlab_ratio){ after_first > 0 ? after_first * (double)m->in_time / served : 0,
                                  after_first > 0 ? left_in : 0 };
@@ -186,12 +187,16 @@ void dlab_measure_close(const dlab_measure *m, int64_t servers, bool service_is_
         out->throughput = (dlab_ratio){ (double)m->left, arrived_in };
         out->goodput = (dlab_ratio){ (double)m->left_in_time, arrived_in };
     }
-    out->success_ratio = (dlab_ratio){ (double)m->in_time, arrivals };
-    out->loss = (dlab_ratio){ (double)m->lost, arrivals };
-    out->abandonment = (dlab_ratio){ (double)m->abandoned, arrivals };
-    out->drop_ratio = (dlab_ratio){ (double)m->dropped, arrivals };
+    out->success_ratio = (dlab_ratio){ (double)m->in_time, jobs };
+    out->loss = (dlab_ratio){ (double)m->lost, jobs };
+    out->abandonment = (dlab_ratio){ (double)m->abandoned, jobs };
+    out->drop_ratio = (dlab_ratio){ (double)m->dropped, jobs };
+    out->unanswered = (dlab_ratio){ (double)m->unanswered, jobs };
     out->queue_length_mean = (dlab_ratio){ waits, arrived_in };
     out->in_system_mean = (dlab_ratio){ waits + work, arrived_in };
+    if (!m->cuts_stays) return;
+    out->queue_length_mean.num = fmax((double)(m->stay_sum - m->busy) * 1e-9, 0);
+    out->in_system_mean.num = (double)m->stay_sum * 1e-9;
 }
 
 int dlab_station_emit_job(dlab_ctx *ctx, int64_t job, int64_t priority, int64_t arrival, int64_t start,

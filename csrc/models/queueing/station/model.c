@@ -140,13 +140,13 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
         setup.jobs = DLAB_TRIAL_JOBS;
         setup.skip = 0;
     }
+    double service;
+    const double load = dlab_station_load(&p->station, ctx->pool, &service);
+    setup.cuts_stays = p->faults.count > 0 || (!is_bounded(&p->station) && load > (double)p->station.servers);
     dlab_measure measure;
     dlab_measure_open(&measure, &setup);
-    if (dlab_recording(ctx) && !is_bounded(&p->station) && ctx->load == NULL) {
-        double service;
-        const double load = dlab_station_load(&p->station, ctx->pool, &service);
+    if (dlab_recording(ctx) && !is_bounded(&p->station) && ctx->load == NULL)
         dlab_scene_value(ctx->scene, 0, DLAB_NOBODY, "load", load / (double)p->station.servers);
-    }
     const bool follows_events = ctx->scene != NULL || ctx->splitting != NULL;
     const bool recursive = is_recursive(p, &setup) && !follows_events;
     if (recursive ? dlab_station_by_recursion(&setup, &measure, &out->latency, ctx)
@@ -228,8 +228,11 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
     const bool keeps_pace = undisturbed && s->classes.count == 0 &&
                             dlab_keeps_pace(&s->workload, &s->service, load / (double)s->servers, pool);
     const dlab_empty_start start = start_of(s, pool);
+    /* A pool keeps at most one server busy for each client. */
+    const bool is_pooled = s->workload.load == DLAB_LOAD_POOLED;
+    const int64_t usable = is_pooled && s->workload.clients < s->servers ? s->workload.clients : s->servers;
     const dlab_queue_load queue = { .subject = "arrival_rate",
-                                    .utilisation = is_bounded(s) ? 0 : load / (double)s->servers,
+                                    .utilisation = is_bounded(s) ? 0 : load / (double)usable,
                                     .is_regular = keeps_pace,
                                     .start = start,
                                     .run_jobs = start.warmup + start.measured,
@@ -237,7 +240,7 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
     dlab_warn_of_load(to, &queue,
                       "load %.4g on %lld server%s%s: there is no steady state, the queue keeps growing and "
                       "results depend on the length of the run",
-                      load, (long long)s->servers, s->servers == 1 ? "" : "s",
+                      load, (long long)usable, usable == 1 ? "" : "s",
                       dlab_timeline_counted_faults(speed, final_speed));
     if (undisturbed) warn_of_filling(s, pool, offered, service, to, queue.length);
     if (fills_slowly(s, pool, service))
@@ -300,6 +303,7 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
 static const dlab_when varying[] = {
     DLAB_WHEN("loss", "capacity or faults or shed != none"),
     DLAB_WHEN("abandonment", "patience"),
+    DLAB_WHEN("unanswered", "faults.kind = pause"),
     DLAB_WHEN("drop_ratio", "drop_late or codel_target or shed != none"),
     DLAB_WHEN("success_ratio", "capacity or faults or patience or deadline or codel_target or shed != none"),
     DLAB_WHEN("success_ratio loss drop_ratio wait* queue_length_mean latency",
@@ -330,24 +334,26 @@ const dlab_model dlab_queueing_station = {
     .headline = "x=arrival_rate:20:95 y=latency_p99 servers=1",
     .essentials = "arrival_rate service servers capacity discipline deadline",
     .varying = varying,
+    .results_version = 1,
     .transients = DLAB_WHENS(DLAB_WHEN("latency", DLAB_LOAD_CHANGES " or pause")),
     .pieces = pieces,
     .levels = &dlab_station_levels,
     .piecewise = "wait_probability success_ratio loss abandonment drop_ratio",
     .omissions = DLAB_OMISSIONS({ .times = "latency wait",
-                                  .share = "loss abandonment drop_ratio",
+                                  .share = "loss abandonment drop_ratio unanswered",
                                   .what = "jobs are lost, dropped or give up",
                                   .counted = "the others" }),
     .title = "One queue and c servers, simulated job by job",
-    .doc =
-        "Jobs from an open, closed, partly open or paced load wait in one queue for c equal servers (G/G/c; "
-        "with a capacity G/G/c/K). The order of service, deadlines, patience, CoDel and pauses are "
-        "parameters. Where an exact recursion exists, it replaces the events and gives the same results.",
+    .doc = "Jobs from an open, closed, partly open, paced or pooled load wait in one queue for c equal "
+           "servers (G/G/c; "
+           "with a capacity G/G/c/K). The order of service, deadlines, patience, CoDel and pauses are "
+           "parameters. Where an exact recursion exists, it replaces the events and gives the same results.",
     .leaves_out = "networks and retries",
     .rules = DLAB_RULES(
         { .text = "The work of each job is drawn independently, and does not grow with the load." },
         { .text = "Servers do not slow each other down, and start the next job without a delay." },
-        { .text = "Jobs keep arriving at the same rate, however long they wait.", .when = "load = open" },
+        { .text = "Jobs keep arriving at the same rate, however long they wait.",
+          .when = "load = open|pooled" },
         { .text = "A deadline does not interrupt a job in service.", .when = "deadline" }),
     .source = "Kleinrock, Queueing Systems; Lindley (Proc. Camb. Phil. Soc. 48, 1952); Kiefer and Wolfowitz "
               "(Trans. AMS 78, 1955); Nichols and Jacobson (RFC 8289) for CoDel",
@@ -364,5 +370,5 @@ const dlab_model dlab_queueing_station = {
     .shared_words =
         DLAB_SHARED_WORDS(DLAB_DURATION_COUNTS_JOBS(count_jobs), DLAB_WARMUP_IS_SHARE(find_warmup_share),
                           DLAB_ALIAS("nodes", "servers")),
-    .load = { .rates = "arrival_rate", .when = "load = open|partly_open", .length = "jobs" },
+    .load = { .rates = "arrival_rate", .when = "load = open|partly_open|pooled", .length = "jobs" },
 };

@@ -41,8 +41,8 @@ typedef struct plain {
 
 bool dlab_station_is_plain(const dlab_station_setup *setup, const dlab_ctx *ctx)
 {
-    return dlab_station_is_recursive(setup) && setup->station.capacity == 0 && ctx->wanted == 0 &&
-           ctx->scene == NULL;
+    return dlab_station_is_recursive(setup) && setup->station.capacity == 0 && !setup->cuts_stays &&
+           ctx->wanted == 0 && ctx->scene == NULL;
 }
 
 static int plain_next_arrival(plain *p)

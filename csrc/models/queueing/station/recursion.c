@@ -148,7 +148,7 @@ static void measure_piece(recursion *s, int64_t job, int n, const piece *p)
 static bool run_piece(recursion *s, int64_t job, int n)
 {
     piece p;
-    if (s->ctx->wanted != 0 || s->now >= DLAB_TIME_MAX / 2 ||
+    if (s->ctx->wanted != 0 || s->m->cuts_stays || s->now >= DLAB_TIME_MAX / 2 ||
         s->players[0].free_at - s->now >= DLAB_LINDLEY_BACKLOG_END)
         return false;
     const bool fits = s->starts != NULL      ? run_servers(s, n, &p, true)
@@ -164,6 +164,16 @@ static int recursion_time_is_up(const recursion *s, int64_t job)
 {
     return dlab_fail(&s->ctx->err, DLAB_ELIMIT, "simulated time passes 146 years at job %lld",
                      (long long)job);
+}
+
+/* Count the stay and the departure of the latest job, as far as they lie in the window. */
+static void measure_within_window(recursion *s, int64_t departure)
+{
+    dlab_measure *m = s->m;
+    dlab_measure_stay(m, s->now, departure < m->until ? departure : m->until);
+    const bool leaves_within = departure > m->from && departure <= m->until;
+    m->left += leaves_within;
+    m->left_in_time += leaves_within && departure - s->now <= m->deadline;
 }
 
 /* Run the next job on its own, with overflow checks and output tables. */
@@ -193,6 +203,7 @@ static int run_job(recursion *s, int64_t job)
         s->latency[s->kept++] = departure - s->now;
         dlab_measure_served(s->m, job, departure - s->now, start - s->now, work, departure);
     }
+    if (s->m->cuts_stays) measure_within_window(s, departure);
     if (s->series != NULL && dlab_queue_series_job(s->series, s->ctx, s->now, start, departure))
         return s->ctx->err.code;
     return dlab_station_emit_job(s->ctx, job, 0, s->now, start, departure, work, DLAB_OUTCOME_SERVED);
@@ -265,6 +276,24 @@ static int open_players(recursion *s)
     return DLAB_OK;
 }
 
+/* Find the window before the first job runs, by drawing all arrivals once. */
+static int find_window(recursion *s)
+{
+    dlab_measure *m = s->m;
+    if (dlab_arrivals_open(&s->arrivals, &s->setup->station.workload, s->ctx)) return s->ctx->err.code;
+    for (int64_t job = 0; job < s->setup->jobs;) {
+        const int count =
+            s->setup->jobs - job < RECURSION_BLOCK ? (int)(s->setup->jobs - job) : RECURSION_BLOCK;
+        if (dlab_step(s->ctx, 1) || dlab_arrivals_fill(&s->arrivals, s->ctx, s->gap, (size_t)count))
+            return s->ctx->err.code;
+        for (int i = 0; i < count; i++) {
+            m->until = dlab_later(m->until, s->gap[i]);
+            if (++job == m->skip) m->from = m->until;
+        }
+    }
+    return DLAB_OK;
+}
+
 static int open_station(recursion *s)
 {
     const dlab_station_setup *setup = s->setup;
@@ -294,7 +323,7 @@ int dlab_station_by_recursion(const dlab_station_setup *setup, dlab_measure *m, 
     s->setup = setup;
     s->m = m;
     s->ctx = ctx;
-    if (open_station(s)) return ctx->err.code;
+    if ((m->cuts_stays && find_window(s)) || open_station(s)) return ctx->err.code;
     int64_t job = 0;
     for (m->batch = -1; m->batch < m->batches; m->batch++) { /* -1: the warm-up */
         const int64_t end = m->skip + (int64_t)((dlab_i128)m->measured * (m->batch + 1) / m->batches);

@@ -5,9 +5,9 @@ dlab_server_faults *dlab_server_faults_open(dlab_servers *servers, dlab_ref plan
 {
     dlab_ctx *ctx = servers->ctx;
     dlab_server_faults *faults = dlab_alloc(ctx, 1, sizeof *faults);
-    const dlab_timeline_plan timeline = {
-        .faults = plan, .nodes = servers->servers, .kinds = DLAB_KINDS_NODE, .pauses_must_end = true
-    };
+    const dlab_timeline_plan timeline = { .faults = plan,
+                                          .nodes = servers->servers,
+                                          .kinds = DLAB_KINDS_NODE };
     if (faults == NULL || dlab_cursor_open_plan(&faults->cursor, &timeline, ctx)) return NULL;
     faults->servers = servers;
     faults->count = servers->servers;

@@ -65,6 +65,9 @@ typedef struct dlab_station_setup {
     const dlab_job_class *classes;
     size_t class_count;
     dlab_ref faults;
+    /* Under faults or overload, jobs can stay long after the last arrival. Little's law then does not give
+     * the mean numbers of jobs, so each stay is cut to the window. */
+    bool cuts_stays;
 } dlab_station_setup;
 
 /* The setup of a run. With `warmup_counts` (a planted bug) the warm-up is measured too. */
@@ -76,6 +79,9 @@ typedef struct dlab_measure {
     bool on;             /* the warm-up is over */
     int64_t from, until; /* the window in which the measured jobs arrived */
     int64_t arrivals, served, waited, lost, abandoned, dropped, in_time;
+    /* Beyond `arrivals`: jobs of the warm-up that starved throughout the window, and jobs that clients could
+     * not send. `unanswered` includes the latter. */
+    int64_t starved, unsent, unanswered;
     int64_t first_job, last_job, first_departure, last_departure; /* of served jobs */
     bool by_window; /* throughput counts all departures within that window */
     int64_t left, left_in_time;
@@ -83,6 +89,8 @@ typedef struct dlab_measure {
     int batches, batch;
     int64_t batch_first, batch_end;
     dlab_i128 wait_sum, work_sum, busy;
+    bool cuts_stays;         /* as in the setup */
+    dlab_i128 stay_sum;      /* with cuts_stays: the time that all jobs spend within the window */
     dlab_i128 unserved_wait; /* of jobs that gave up or were dropped */
     dlab_i128 batch_wait[DLAB_BATCH_COUNT];
     int64_t batch_served[DLAB_BATCH_COUNT];
@@ -93,7 +101,7 @@ typedef struct dlab_station_metrics {
     dlab_histogram latency;
     dlab_estimate wait;
     dlab_ratio wait_probability, utilisation, offered, throughput, goodput, success_ratio;
-    dlab_ratio loss, abandonment, drop_ratio, queue_length_mean, in_system_mean;
+    dlab_ratio loss, abandonment, drop_ratio, queue_length_mean, in_system_mean, unanswered;
 } dlab_station_metrics;
 
 extern const dlab_field dlab_station_metric_fields[];
@@ -118,6 +126,13 @@ int dlab_measure_batch(dlab_measure *m, int64_t job);
 /* Count one measured job that was served. */
 void dlab_measure_served(dlab_measure *m, int64_t job, int64_t latency, int64_t wait, int64_t work,
                          int64_t departure);
+
+/* With cuts_stays: count the part of a stay that lies between m->from and `until`. */
+static inline void dlab_measure_stay(dlab_measure *m, int64_t arrival, int64_t until)
+{
+    const int64_t from = arrival > m->from ? arrival : m->from;
+    if (until > from) m->stay_sum += until - from;
+}
 
 enum { DLAB_SERVED_MAX = 256 };
 

@@ -54,6 +54,7 @@ typedef struct dlab_autoscaler_metrics {
     double queue_length, backlog_max, drain_time, slo_miss_time, in_system_final;
     double replicas_mean, replicas_max, replicas_final, overshoot, swing, oscillation_period, scalings;
     double replica_time, cost, cost_per_million;
+    dlab_ratio unanswered;
 } dlab_autoscaler_metrics;
 
 enum { DLAB_AUTOSCALER_FLEET_TABLE, DLAB_AUTOSCALER_EVENTS_TABLE };

@@ -99,14 +99,12 @@ const dlab_field dlab_autoscaler_fields[] = {
 #define M(...) DLAB_FIELD(dlab_autoscaler_metrics, __VA_ARGS__)
 #define NUMBER .max = INFINITY
 const dlab_field dlab_autoscaler_metric_fields[] = {
-    M(latency, DLAB_MEASURED_TIME,
-      .doc = "Time from the arrival of a request to its reply; those still waiting at the end are left out."),
+    M(latency, DLAB_MEASURED_TIME, .doc = "Time from the arrival of a request to its reply."),
     M(offered, DLAB_MEASURED_RATE, .label = "Offered load", .doc = "Requests that arrive per second."),
     M(throughput, DLAB_MEASURED_RATE, .doc = "Requests served per second."),
     M(goodput, DLAB_MEASURED_RATE, .doc = "Requests served within the deadline per second."),
     M(success_ratio, DLAB_MEASURED_SHARE, .label = "Requests served in time",
-      .doc = "Share of requests served within the deadline. Those still waiting at the end count if they are "
-             "late."),
+      .doc = "Share of requests served within the deadline."),
     M(rejected, DLAB_MEASURED_SHARE, .label = "Rejected requests",
       .doc = "Share of requests that found the queue full."),
     M(utilisation, DLAB_MEASURED_SHARE,
@@ -140,6 +138,8 @@ const dlab_field dlab_autoscaler_metric_fields[] = {
     M(cost, NUMBER, .label = "Mean hourly cost", .doc = "Mean price of all replicas per hour."),
     M(cost_per_million, NUMBER, .may_be_nan = true, .label = "Cost per million requests",
       .doc = "Price of a million served requests."),
+    M(unanswered, DLAB_MEASURED_SHARE, .label = "Unanswered requests",
+      .doc = "Share of requests that get no reply, for example because all replicas are down for good."),
     DLAB_END,
 };
 

@@ -1,6 +1,7 @@
 /* The control loop and its measurements. See autoscaler.h. */
 #include <distlab/intervals.h>
 
+#include "engine/frame/following.h"
 #include "engine/frame/load_changes.h"
 #include "models/services/autoscaler/autoscaler.h"
 
@@ -128,8 +129,6 @@ static void sum_up(const loop *l, const dlab_pool *pool)
     m->offered = (dlab_ratio){ t->arrived, s->now };
     m->throughput = (dlab_ratio){ t->served, s->now };
     m->goodput = (dlab_ratio){ s->good, s->now };
-    m->success_ratio =
-        (dlab_ratio){ s->good, t->served + s->rejected + dlab_autoscaler_overdue(s, INFINITY) };
     m->rejected = (dlab_ratio){ fmin(s->rejected, t->arrived), t->arrived };
     m->utilisation = (dlab_ratio){ fmin(t->busy, worker_time), worker_time };
     m->queue_length = (t->present - t->busy) / s->now;
@@ -152,6 +151,44 @@ static double load_factor(const dlab_load_changes *changes, int64_t now, int64_t
     while (isfinite(step[1].begin) && dlab_ns(step[1].begin) <= now) step++;
     if (isfinite(step[1].begin)) *end = earlier(*end, dlab_ns(step[1].begin));
     return step->factor;
+}
+
+/* Serve the requests that are open after the last arrival. The autoscaler goes on, but only the outcomes of
+ * these requests are measured. */
+static int follow_requests(loop *l, dlab_ctx *ctx)
+{
+    const dlab_autoscaler *f = l->settings;
+    dlab_autoscaler_station *s = &l->station;
+    const bool is_fluid = f->method == DLAB_AUTOSCALER_FLUID;
+    const int64_t step = dlab_ns(dlab_autoscaler_step(f));
+    const dlab_scaler *rule = &f->scaler;
+    dlab_following following = dlab_following_begin(
+        (dlab_following_terms){ .arrivals_end_ns = dlab_ns(f->duration),
+                                .longest_wait = rule->startup_time + rule->scale_period + rule->metric_delay +
+                                                rule->metric_window + rule->scale_up_window });
+    uint64_t progress = 0;
+    int64_t now = following.until_ns;
+    s->recent = NULL;
+    while (s->totals.waiting > 0 || (!is_fluid && s->busy > 0)) {
+        if (now == following.until_ns && !dlab_following_extend(&following, 1, progress)) break;
+        dlab_cursor_seek(&l->faults, now);
+        const int64_t end =
+            earlier(earlier(now + step, following.until_ns), earlier(l->scaling.due, l->faults.due));
+        double slow;
+        s->totals.silent = count_down(l, &slow);
+        if (dlab_step(ctx, 1 + l->nodes / 256) ||
+            dlab_autoscaler_serve(s, 0, l->scaling.ready - s->totals.silent, slow, dlab_seconds(end)))
+            return ctx->err.code;
+        /* The plan has an end, so waiting for its next change is no stall. */
+        progress += s->busy > 0 || l->faults.due != INT64_MAX;
+        now = end;
+        if (now == l->scaling.due) dlab_scaling_wake(&l->scaling, &s->totals);
+    }
+    const double open = s->totals.waiting + (is_fluid ? 0 : s->busy);
+    const double requests = s->totals.served + s->rejected + open;
+    l->m->success_ratio = (dlab_ratio){ s->good, requests };
+    l->m->unanswered = (dlab_ratio){ open, requests };
+    return ctx->err.code;
 }
 
 static int control(loop *l, dlab_autoscaler_bugs bugs, dlab_ctx *ctx)
@@ -179,7 +216,8 @@ static int control(loop *l, dlab_autoscaler_bugs bugs, dlab_ctx *ctx)
     if (dlab_recording(ctx))
         dlab_autoscaler_show_ready(ctx->scene, last, &l->scaling, count_down(l, &(double){ 0 }));
     sum_up(l, ctx->pool);
-    return ctx->err.code ? ctx->err.code : dlab_intervals_close(&l->intervals, last);
+    return ctx->err.code || dlab_intervals_close(&l->intervals, last) ? ctx->err.code
+                                                                      : follow_requests(l, ctx);
 }
 
 /* The number of nodes in the fault plan: one for each replica that the fleet can have. A fleet without a
@@ -206,7 +244,7 @@ int dlab_autoscaler_run(const dlab_autoscaler *f, dlab_autoscaler_bugs bugs, dla
     const dlab_timeline_plan plan = { .faults = f->faults,
                                       .nodes = count_fault_nodes(f, ctx->pool, first),
                                       .kinds = DLAB_KINDS_NODE,
-                                      .until = dlab_ns(f->duration) };
+                                      .calm_from = dlab_ns(f->duration) };
     l.nodes = f->faults.count > 0 ? (uint32_t)plan.nodes : 0;
     if (dlab_cursor_open_plan(&l.faults, &plan, ctx) ||
         dlab_scaling_open(&l.scaling, &f->scaler, first, f->workers, ctx) ||

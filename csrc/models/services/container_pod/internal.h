@@ -153,4 +153,7 @@ void dlab_container_pod_show_event(const chain *c, const pod_state *at, int whic
 /* monitor.c: fill the metrics at the end of the run with proxies. */
 void dlab_container_pod_measure(const chain *c);
 
+/* Set the metrics that are per second, for the time until now. */
+void dlab_container_pod_measure_rates(const chain *c);
+
 #endif

@@ -354,6 +354,14 @@ static void schedule_arrival(chain *c, int64_t id)
         after(c, gap, ARRIVE, 0, id, 0);
 }
 
+/* The last request has arrived: rates and the series end here. */
+static void close_window(chain *c)
+{
+    dlab_container_pod_measure_rates(c);
+    (void)dlab_intervals_close(&c->intervals, c->events.now);
+    c->intervals.end = INT64_MAX;
+}
+
 static void handle(chain *c, const dlab_event *e)
 {
     pod_state *at = &c->pods[e->node];
@@ -369,6 +377,7 @@ static void handle(chain *c, const dlab_event *e)
         c->requests[event_request(e)].stage = c->requests[event_request(e)].errors = 0;
         schedule_arrival(c, (int64_t)event_request(e) + 1);
         enter(c, event_request(e));
+        if (event_request(e) + 1 == c->p->jobs && c->m != NULL) close_window(c);
         break;
     case CONNECTED: enter(c, event_request(e)); break;
     case RAN: {
@@ -468,8 +477,7 @@ static int simulate(const dlab_container_pod_params *p, bool accumulates, reques
         else dlab_fail(&ctx->err, DLAB_ELIMIT, "the requests take more than 146 years: lower jobs");
         if (dlab_recording(ctx)) dlab_container_pod_show_pods(&c);
     }
-    if (m != NULL && !ctx->err.code && !dlab_intervals_close(&c.intervals, c.events.now))
-        dlab_container_pod_measure(&c);
+    if (m != NULL && !ctx->err.code) dlab_container_pod_measure(&c);
     dlab_faults_close(&c.faults, c.events.now);
     dlab_scheduler_close(&c.events);
     return ctx->err.code;

@@ -51,7 +51,7 @@ const dlab_when dlab_services_graph_conditions[] = {
     DLAB_WHEN("state_per",
               "retry = own or retry_budget != none or hedge_budget or " GUARDS
               " or reconnect_backoff or interventions.setting = retry_share or " SEVERAL_REPLICAS),
-    DLAB_WHEN_INSTEAD("clients", "load = closed|paced or state_per = caller or limiter = own"),
+    DLAB_WHEN_INSTEAD("clients", "load = closed|paced|pooled or state_per = caller or limiter = own"),
     DLAB_WHEN("fault_scope", "faults"),
     DLAB_WHEN("reconnect_backoff", "faults.kind = crash or balancer = pick_first"),
     DLAB_WHEN("reconnect_backoff_max", "faults.kind = crash"),

@@ -399,5 +399,5 @@ const dlab_model dlab_services_graph = {
     .shared_words =
         DLAB_SHARED_WORDS(DLAB_DURATION_COUNTS_JOBS(count_jobs), DLAB_WARMUP_IS_SHARE(find_warmup_share),
                           DLAB_RESULT_ALIAS("throughput", "goodput")),
-    .load = { .rates = "arrival_rate", .when = "load = open|partly_open", .length = "jobs" },
+    .load = { .rates = "arrival_rate", .when = "load = open|partly_open|pooled", .length = "jobs" },
 };

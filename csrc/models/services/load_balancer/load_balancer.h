@@ -86,6 +86,7 @@ typedef struct dlab_load_balancer_metrics {
     double rollout_duration;
     double mean_field_latency, mean_field_tail, pooled_latency;
     dlab_violations invariants;
+    dlab_ratio unanswered;
 } dlab_load_balancer_metrics;
 
 /* Planted bugs that no parameter can express. */

@@ -62,6 +62,9 @@ const dlab_field dlab_load_balancer_metric_fields[] = {
     METRIC(pooled_latency, DLAB_MEASURED_TIME, .label = "Mean latency with a shared queue",
            .doc = "Mean latency with one queue for all servers (Erlang C): a lower bound for every policy."),
     DLAB_GROUP(dlab_load_balancer_metrics, invariants, violation_fields, .group = "Invariants"),
+    METRIC(unanswered, DLAB_MEASURED_SHARE, .group = "Requests", .label = "Unanswered requests",
+           .doc = "Share of requests that get no reply and have no timeout, because their server is paused "
+                  "for good."),
     DLAB_END,
 };
 

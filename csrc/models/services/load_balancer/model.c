@@ -266,6 +266,7 @@ static const dlab_guarantee guarantees[] = {
 static const dlab_when varying[] = {
     DLAB_WHEN("success_ratio unavailability unrouted attempts_per_request",
               "timeout or queue or failing_servers or dependency_outage or " CHANGES " or " EJECTS),
+    DLAB_WHEN("unanswered", "faults.kind = pause and not timeout"),
     DLAB_WHEN("attempts_per_request", "max_attempts > 1 or retry = own"),
     DLAB_WHEN("misrouted", CHANGES),
     DLAB_WHEN("ejections false_ejections", EJECTS),

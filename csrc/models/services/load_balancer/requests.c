@@ -208,6 +208,7 @@ void dlab_load_balancer_write_off(simulation *sim)
             j->orphan = true;
             dlab_ratio_add(&sim->totals[r->server].errors, 1, r->arrival >= sim->from);
             sim->servers[r->server].written_off++;
+            sim->out->unanswered.num += r->arrival >= sim->from;
             finish(sim, r, false);
         }
     }

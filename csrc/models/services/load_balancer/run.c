@@ -255,6 +255,7 @@ static void report(simulation *sim)
     }
     out->utilisation.num = fmin(out->utilisation.num, out->utilisation.den);
     out->goodput.den = seconds;
+    out->unanswered.den = out->success_ratio.den;
     out->proxy_load.den = seconds * (double)sim->p->balancers;
     out->unavailability = seconds * (1 - dlab_ratio_value(out->success_ratio));
 }

@@ -138,7 +138,7 @@ const dlab_field dlab_partitioned_store_fields[] = {
           .doc = "Length of the intervals of the detector, of splits and merges, and of the table `load`."),
     PARAM(faults, .table = &dlab_faults_table, .group = "Faults",
           .doc = "Faults of the kinds crash, pause and slow; node i is shard i. A crashed shard keeps its "
-                 "keys, but requests that call it fail. All faults end at `duration`."),
+                 "keys, but requests that call it fail. No fault begins after `duration`."),
     DLAB_END,
 };
 
@@ -213,10 +213,12 @@ const dlab_field dlab_partitioned_store_metric_fields[] = {
     METRIC(stale_reads, DLAB_COUNTED, .doc = "Reads that did not return the last acknowledged write."),
     DLAB_GROUP(dlab_partitioned_store_metrics, invariants, violation_fields),
     METRIC(success_ratio, DLAB_MEASURED_SHARE, .label = "Successful requests",
-           .doc =
-               "Share of the requests that no crash ends. Latencies and calls per request count only these."),
+           .doc = "Share of the requests that get their replies. Latencies and calls per request count only "
+                  "these."),
     METRIC(orders_read, CALLS, .label = "Orders read per query",
            .doc = "Orders that the shards read for one query; NaN without a data_model."),
+    METRIC(unanswered, DLAB_MEASURED_SHARE, .label = "Unanswered requests",
+           .doc = "Share of requests that get no reply, because a shard is paused for good."),
     DLAB_END,
 };
 
@@ -258,7 +260,8 @@ static const dlab_field ledger_columns[] = {
 
 static const dlab_field events_columns[] = {
     DLAB_FIELD(events_row, start, MOMENT, .doc = "Arrival of the request."),
-    DLAB_FIELD(events_row, end, MOMENT, .doc = "Time of its last reply."),
+    DLAB_FIELD(events_row, end, MOMENT, .may_be_nan = true,
+               .doc = "Time of its last reply; NaN if that never comes."),
     DLAB_FIELD(events_row, calls, DLAB_COUNTED, .doc = "Its calls to shards."),
     DLAB_FIELD(events_row, kind, .choices = DLAB_NAMES(REQUEST_KINDS), .doc = "What it does."),
     DLAB_FIELD(events_row, failed, .doc = "Whether a crash ended one of its calls."),

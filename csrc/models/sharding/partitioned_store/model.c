@@ -125,6 +125,7 @@ static const dlab_when varying[] = {
     DLAB_WHEN("lost served_twice stale_reads", "bug != none"), /* each of them breaks an invariant */
     DLAB_WHEN("hit_ratio", "cache_size"),
     DLAB_WHEN("success_ratio", "faults"),
+    DLAB_WHEN("unanswered", "faults.kind = pause"),
     DLAB_WHEN_END,
 };
 
@@ -141,6 +142,7 @@ const dlab_model dlab_sharding_partitioned_store = {
     .headline =
         "x=shards:2:100 y=load_max by=zipf:0|1|1.3 scan_fraction=0 arrival_rate=2000 node_rate=5000 reps=8",
     .essentials = "shards scheme zipf arrival_rate salt change",
+    .results_version = 1,
     .varying = varying,
     .transients = transients,
     .omissions =

@@ -90,7 +90,7 @@ void dlab_partitioned_store_batch(store *s, uint32_t source)
     const int64_t stored = queue_batch(s, target, &failed);
     s->shards[source].batches++;
     s->shards[target].batches++;
-    if (failed) {
+    if (failed || read >= DLAB_TIME_MAX || stored >= DLAB_TIME_MAX) {
         plan_batch(s, source);
         return;
     }

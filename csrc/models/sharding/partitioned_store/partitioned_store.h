@@ -93,7 +93,7 @@ typedef struct dlab_partitioned_store_metrics {
     dlab_histogram migration_latency, freeze_time;
     int64_t keys_audited, lost, served_twice, stale_reads;
     dlab_violations invariants;
-    dlab_ratio success_ratio, orders_read;
+    dlab_ratio success_ratio, orders_read, unanswered;
 } dlab_partitioned_store_metrics;
 
 typedef struct dlab_partitioned_store_bugs {

@@ -29,7 +29,8 @@ static void serve(store *s, store_request *r, uint32_t shard, int64_t position)
     h->calls++;
     h->measured += measuring(s);
     h->sampled += dlab_rng_unit(&s->samples) < s->p->sample_fraction;
-    if (h->sends && measuring(s)) dlab_histogram_record(&s->m->migration_latency, end - s->scheduler.now);
+    if (h->sends && measuring(s) && end < DLAB_TIME_MAX)
+        dlab_histogram_record(&s->m->migration_latency, end - s->scheduler.now);
     if (dlab_rng_unit(&s->stalls) < s->p->stall_chance) {
         end = dlab_later(end, dlab_ns(s->p->stall));
         r->stalled = true;
@@ -221,13 +222,17 @@ static void proceed(store *s, uint32_t id)
     store_request *r = request_at(s, id);
     dlab_partitioned_store_metrics *m = s->m;
     if (r->pending > 0) return;
+    if (r->end >= DLAB_TIME_MAX) { /* a shard is paused for good */
+        m->unanswered.num += !r->failed && r->start >= s->from;
+        r->failed = true;
+    }
     if (r->second > 0 && !r->failed) {
         schedule(s, round_event(r->end, id));
         return;
     }
     if (dlab_wants(s->ctx, TABLE_EVENTS)) {
-        const events_row row = { dlab_seconds(r->start), dlab_seconds(r->end), r->calls, (int32_t)r->kind,
-                                 r->failed };
+        const events_row row = { dlab_seconds(r->start), r->end < DLAB_TIME_MAX ? dlab_seconds(r->end) : NAN,
+                                 r->calls, (int32_t)r->kind, r->failed };
         (void)dlab_emit(s->ctx, TABLE_EVENTS, &row);
     }
     if (dlab_recording(s->ctx) && !r->failed)

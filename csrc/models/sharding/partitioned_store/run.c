@@ -37,12 +37,11 @@ static int begin(store *s)
     if (p->data_model != STORE_NO_ORDERS && p->query == STORE_BY_BUYERS)
         s->bought = dlab_alloc(ctx, (size_t)p->customers, sizeof *s->bought);
     const dlab_timeline_plan plan = {
-        .faults = p->faults, .nodes = s->shard_count, .kinds = DLAB_KINDS_NODE, .until = s->until
+        .faults = p->faults, .nodes = s->shard_count, .kinds = DLAB_KINDS_NODE, .calm_from = s->until
     };
     if (ctx->err.code || dlab_timeline_open(&s->faults, &plan, ctx) ||
         dlab_zipf_init(&s->zipf, p->keys, p->zipf, &ctx->err) || dlab_partitioned_store_open_map(s))
         return ctx->err.code;
-    dlab_timeline_warn_of_early_end(s->faults, 1u << DLAB_FAULT_PAUSE, "duration");
     if (p->layout == STORE_DOCUMENT || p->layout == STORE_WIDE_COLUMN)
         s->followers = p->zipf > 0 ? (double)(p->keys * p->fanout) * dlab_partitioned_store_top(p, 1)
                                    : (double)p->fanout;
@@ -140,6 +139,7 @@ static void finish(store *s)
         most = fmax(most, (double)s->shards[i].measured);
         sum += (double)s->shards[i].measured;
     }
+    s->m->unanswered.den = s->m->success_ratio.den;
     s->m->load_max = sum > 0 ? most * s->shard_count / sum : 1;
     s->m->offered_max = most / (s->p->node_rate * (s->p->duration - s->p->warmup));
     warn_of_start(s, most);

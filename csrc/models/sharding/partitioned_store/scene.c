@@ -134,7 +134,10 @@ void dlab_partitioned_store_show_map(store *s)
 void dlab_partitioned_store_show_call(store *s, uint32_t shard, int64_t position, const store_request *r)
 {
     dlab_scene *scene = s->ctx->scene;
-    const int64_t now = s->scheduler.now, end = s->shards[shard].free_at, key = CALL_KEY(++s->shown_calls);
+    const int64_t now = s->scheduler.now, key = CALL_KEY(++s->shown_calls);
+    /* A call that never ends is shown until the end of the run. */
+    const int64_t last = s->until > now ? s->until : now;
+    const int64_t end = s->shards[shard].free_at < DLAB_TIME_MAX ? s->shards[shard].free_at : last;
     const bool down = s->faults != NULL && dlab_timeline_state(s->faults, shard, now).crashed;
     const char *kind = r->kind == REQUEST_WRITE ? "write" : "read";
     bool top = false;

@@ -46,9 +46,10 @@ def test_a_fault_costs_what_it_should(faults, how, makespan):
 
 
 @pytest.mark.parametrize("how", [{}, {"workers": 2, "assignment": "static"}])
-def test_a_job_that_waits_for_a_dead_worker_is_an_error(how):
-    with pytest.raises(ValueError, match="never ends"):
-        dl.run(MODEL, **ONE | how, faults=f"{CRASH}; kind=pause, target=random, rate=1, duration=1s")
+def test_a_job_that_waits_for_a_dead_worker_has_no_makespan(how):
+    run = dl.run(MODEL, **ONE | how, faults=f"{CRASH}; kind=pause, target=random, rate=1, duration=1s")
+    assert run.unanswered == pytest.approx(1 - run.success_ratio) and run.unanswered > 0
+    assert run.failed_jobs == 1 and np.isnan(run.makespan_mean)
 
 
 @pytest.mark.parametrize(

@@ -172,7 +172,6 @@ def test_a_pause_of_the_last_stage_travels_to_the_source() -> None:
 @pytest.mark.parametrize(
     ("how", "text"),
     [
-        ({"faults": "kind=pause, node=1, time=1s"}, "a pause needs a duration"),
         ({"faults": "kind=pause, node=4, time=1s, duration=1s"}, "node"),
         ({"per_stage": "buffer=-3"}, "buffer"),
     ],

@@ -36,10 +36,10 @@ def test_a_slow_bottleneck_serves_as_the_exact_method_says():
     assert slow.throughput == pytest.approx(dl.run(MODEL, **load, service=0.02).throughput, rel=0.03)
 
 
-@pytest.mark.parametrize(("kind", "succeeds"), [("crash", False), ("pause", True)])
-def test_a_run_ends_although_a_fault_does_not(kind, succeeds):
+@pytest.mark.parametrize(("kind", "outcome"), [("crash", "loss"), ("pause", "unanswered")])
+def test_a_run_ends_although_a_fault_does_not(kind, outcome):
     run = dl.run(MODEL, **TIERS, think_time=0, faults=f"kind={kind}, node=web, time=1s")
-    assert run.throughput < 6 and (run.success_ratio == 1) == succeeds
+    assert run.throughput < 6 and run[outcome] == pytest.approx(1 - run.success_ratio) and run[outcome] > 0
 
 
 def test_the_exact_method_refuses_faults():

@@ -70,11 +70,12 @@ def test_the_jobs_give_the_metrics_under_many_faults(discipline, more):
     assert sorted(rows["job"]) == list(range(2000)) and failed.any() and lost.any()
     assert run.loss == pytest.approx((failed | lost).mean())
     assert run.latency_mean == pytest.approx(stays[served].mean())
-    assert run.in_system_mean == pytest.approx(stays.sum() / rows["arrival"].max(), rel=1e-6)
+    end = rows["arrival"].max()
+    assert run.in_system_mean == pytest.approx(np.minimum(stays, end - rows["arrival"]).sum() / end, rel=1e-6)
     assert run.tables["queue_length"]["in_system"][-1] == 0
 
 
-@pytest.mark.parametrize("load", ["open", "closed", "partly_open", "paced"])
+@pytest.mark.parametrize("load", ["open", "closed", "partly_open", "paced", "pooled"])
 def test_a_run_ends_although_no_server_restarts(load):
     run = dl.run(MODEL, load=load, jobs=2000, servers=2, faults="kind=crash, target=each, time=1s")
     assert run.loss > 0.9
@@ -83,7 +84,6 @@ def test_a_run_ends_although_no_server_restarts(load):
 @pytest.mark.parametrize(
     ("params", "text"),
     [
-        ({"faults": "kind=pause, node=0, time=1"}, "needs a duration"),
         ({"faults": "kind=isolate, node=0, time=1", "servers": 2}, "only crash, pause, slow"),
         ({"faults": "kind=crash, node=1, time=1"}, "nodes are 0 .. 0"),
         ({"faults": "kind=crash, node=0, time=1, disk=lost"}, "no disks"),

@@ -8,21 +8,20 @@ from staging import Staged, example, variations
 NAME = "services.container_pod"
 
 
-def seconds(staged, kind, role=None):
+def seconds(staged, until, kind, role=None):
     owners = {actor.actor for actor in staged.actors if role in (None, actor.kind)}
     stays = [row for row in staged.items if row.kind == kind and row.owner in owners]
-    return sum(min(row.end, staged.end) - row.time for row in stays)
+    return sum(max(min(row.end, until) - row.time, 0) for row in stays)
 
 
 def test_the_bars_of_the_threads_add_up_to_the_cpu_time_and_the_stops():
     compared = 0
     for staged in variations(NAME, 6, fixed={"jobs": 80, "hops": 2, "pattern": "sidecar"}):
-        run = staged.run()
+        run = staged.run(keep=["latencies"])
+        end = run.tables["latencies"]["time"].max()  # the last arrival
         if staged.whole:
-            assert seconds(staged, "running", "app") == pytest.approx(2 * run.app_cpu_use * staged.end), (
-                staged
-            )
-            assert seconds(staged, "throttled") == pytest.approx(2 * run.stopped_threads * staged.end), staged
+            assert seconds(staged, end, "running", "app") == pytest.approx(2 * run.app_cpu_use * end), staged
+            assert seconds(staged, end, "throttled") == pytest.approx(2 * run.stopped_threads * end), staged
             compared += run.stopped_threads > 0
     assert compared >= 3
 

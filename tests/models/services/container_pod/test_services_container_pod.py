@@ -35,8 +35,9 @@ def test_four_busy_threads_run_25_ms_and_stop_75_ms() -> None:
     run = dl.run(MODEL, keep="periods", cpu_quota=1, app_cpu="10s", jobs=4, arrival_rate=1e6, **ALONE)
     periods = run.tables["periods"][2:-1]
     assert periods["throttled"].all() and np.allclose(periods["cpu_time"], 0.1)
-    assert run["stopped_threads"] == pytest.approx(4 * 0.75, rel=0.01)
     assert run["latency_max"] == pytest.approx(40, abs=0.2)
+    lasting = dl.run(MODEL, cpu_quota=1, app_cpu="1s", jobs=1000, arrival_rate=20, **ALONE)
+    assert lasting["stopped_threads"] == pytest.approx(4 * 0.75, rel=0.01)
 
 
 @overloaded
@@ -110,8 +111,12 @@ def test_a_pod_limit_lends_what_container_limits_strand() -> None:
 @overloaded
 @pytest.mark.parametrize(("limits", "rate"), [({"pod_quota": 0.3}, 50), ({"proxy_quota": 0.04}, 40)])
 def test_the_tightest_limit_sets_the_throughput(limits: dict[str, float], rate: float) -> None:
-    run = dl.run(MODEL, hops=1, cpu_quota=1, arrival_rate=1000, seed=1, **limits)
-    assert run["throughput"] == pytest.approx(rate, rel=0.01) and run["violations"] == 0
+    run = dl.run(MODEL, hops=1, cpu_quota=1, arrival_rate=1000, seed=1, keep="latencies", **limits)
+    requests = run.tables["latencies"]
+    last_reply = (requests["time"] + requests["latency"]).max()
+    assert len(requests) / last_reply == pytest.approx(rate, rel=0.01) and run["violations"] == 0
+    # While requests arrive, the proxy spends most of its quota on letting them in.
+    assert run["throughput"] < rate / 2
 
 
 @pytest.mark.parametrize(("pattern", "passes"), [("library", 0), ("sidecar", 2), ("ambassador", 1)])

@@ -106,16 +106,14 @@ def test_a_paused_cache_answers_when_it_resumes(lasts, successes):
 
 def test_a_silent_component_is_given_up_although_its_timers_go_on():
     topology = "name=api, calls=log; name=log, model=messaging.partitioned_log(delivery_timeout=1000)"
-    with pytest.warns(dl.DistlabWarning, match="a component answered no request for 60 s"):
-        result = run(**CLOCKWORK, topology=topology, faults="kind=crash, node=log, at=5.05s")
+    result = run(**CLOCKWORK, topology=topology, faults="kind=crash, node=log, at=5.05s")
     assert (result.success_ratio, result.unanswered) == (0.25, 0.75)
 
 
 @pytest.mark.parametrize("faults", ["broker_crash_rate=0.2", "crash_rate=0.2", "crash_rate=1, restart=100s"])
 def test_recurring_faults_of_a_queue_do_not_keep_an_unconfirmed_send_alive(faults):
     topology = f"name=api, calls=orders; name=orders, model=messaging.queue(confirm_loss=1, {faults})"
-    with pytest.warns(dl.DistlabWarning, match="a component answered no request for 60 s"):
-        assert run(**CLOCKWORK, topology=topology, budget={"steps": 1_000_000}).unanswered == 1
+    assert run(**CLOCKWORK, topology=topology, budget={"steps": 1_000_000}).unanswered == 1
 
 
 def test_a_run_waits_for_the_long_recurring_fault_that_holds_its_requests_up():

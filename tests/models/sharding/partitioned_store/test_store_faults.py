@@ -31,5 +31,7 @@ def test_no_key_is_lost_when_moves_meet_faults(kind):
     assert run.moves > 5 and run.keys_audited == 4000 and run.violations == 0
 
 
-def test_a_pause_without_end_lasts_until_the_end_of_the_run():
-    assert 9 < dl.run(MODEL, **EVEN, faults="kind=pause, node=0, time=0").latency_max < 11
+def test_a_pause_without_end_leaves_the_calls_of_its_shard_unanswered():
+    run = dl.run(MODEL, **EVEN, faults="kind=pause, node=0, time=0")
+    assert run.unanswered == pytest.approx(1 / run.params["shards"], abs=0.05) and run.latency_max < 1
+    assert run.success_ratio == pytest.approx(1 - run.unanswered)

@@ -33,9 +33,6 @@ static bool awaits_worker(const job *j)
 void dlab_dag_await_fault(job *j)
 {
     const int64_t next = dlab_peek(&j->scheduler), due = j->planned.due;
-    if (next == INT64_MAX && (due == INT64_MAX || !awaits_worker(j)))
-        dlab_fail(&j->ctx->err, DLAB_ERANGE,
-                  "the job never ends: its tasks wait for workers that are down for good; give the faults a "
-                  "duration");
+    if (next == INT64_MAX && (due == INT64_MAX || !awaits_worker(j))) j->now.is_stuck = true;
     else if (due < next) dlab_dag_at(j, due, EVENT_FAULT, 0);
 }

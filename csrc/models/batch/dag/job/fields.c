@@ -200,7 +200,8 @@ const dlab_field dlab_dag_metric_fields[] = {
                .doc = "Share of the items that leave a last stage after one with a higher number."),
     DLAB_FIELD(metrics, success_ratio, DLAB_MEASURED_SHARE, .label = "Successful tasks",
                .doc = "Share of the tasks that commit, without cancelled ones."),
-    DLAB_FIELD(metrics, failed_jobs, DLAB_MEASURED_SHARE, .doc = "Share of the jobs that gave up a task."),
+    DLAB_FIELD(metrics, failed_jobs, DLAB_MEASURED_SHARE,
+               .doc = "Share of the jobs that gave up a task, or never end."),
     DLAB_FIELD(metrics, dead_letters, DLAB_COUNTED, .label = "Tasks given up",
                .doc = "Tasks given up in all jobs; the others go on."),
     DLAB_FIELD(metrics, lost, DLAB_COUNTED, .label = "Lost items",
@@ -208,6 +209,9 @@ const dlab_field dlab_dag_metric_fields[] = {
     DLAB_FIELD(metrics, duplicates, DLAB_COUNTED, .label = "Duplicate commits",
                .doc = "Commits of tasks that had already committed."),
     DLAB_GROUP(metrics, invariants, violation_fields),
+    DLAB_FIELD(metrics, unanswered, DLAB_MEASURED_SHARE, .label = "Unanswered tasks",
+               .doc = "Share of the tasks that never end, because their workers are down for good. Their job "
+                      "has no makespan."),
     DLAB_END,
 };
 

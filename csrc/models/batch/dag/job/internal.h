@@ -145,6 +145,7 @@ typedef struct job {
         double busy, wasted;
         size_t counted; /* commits that are in the series */
         dlab_handle speculation;
+        bool is_stuck; /* tasks wait for workers that are down for good */
     } now;
     dlab_retry_calls *retries;
 } job;

@@ -106,6 +106,7 @@ typedef struct dlab_dag_metrics {
     int64_t attempts, crashes, dead_letters, lost, duplicates;
     double young_interval;
     dlab_violations invariants;
+    dlab_ratio unanswered;
 } dlab_dag_metrics;
 
 extern const dlab_field dlab_dag_fields[], dlab_dag_metric_fields[];

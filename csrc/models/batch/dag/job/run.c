@@ -108,7 +108,7 @@ static void simulate(job *j)
         if (dlab_peek(&j->scheduler) > j->scheduler.now) dlab_dag_dispatch(j);
         if (j->scene != NULL) dlab_dag_show_progress(j);
         if (j->planned.timeline != NULL) dlab_dag_await_fault(j);
-        if (j->ctx->err.code || dlab_step(j->ctx, 1 + j->plan->count / 8)) return;
+        if (j->ctx->err.code || j->now.is_stuck || dlab_step(j->ctx, 1 + j->plan->count / 8)) return;
         if (!dlab_next(&j->scheduler, INT64_MAX, &event)) return;
         while (event.time > j->series.end && !j->ctx->err.code) close_intervals(j, j->series.end);
         if (event.kind == EVENT_END) dlab_dag_finish(j, event.node);
@@ -133,7 +133,7 @@ static double count_stages(job *j)
         const job_stage *s = &j->stages[k];
         stage_totals_row row = s->now.totals;
         const int64_t out = row.filtered + row.lost + row.passed + row.dead_letters + row.cancelled;
-        if (out != (s->spec->row.input == JOB_BARRIER ? row.tasks : row.received))
+        if (!j->now.is_stuck && out != (s->spec->row.input == JOB_BARRIER ? row.tasks : row.received))
             dlab_break(&m->invariants, INVARIANT_ITEMS_CONSERVED);
         path = fmax(path, s->now.path);
         dead += row.dead_letters;
@@ -147,7 +147,7 @@ static double count_stages(job *j)
             if (s->outputs >> to & 1) dlab_emit(j->ctx, TABLE_FLOWS, &(flows_row){ k, to, s->now.sent[to] });
     }
     m->dead_letters += dead;
-    dlab_ratio_add(&m->failed_jobs, dead > 0, 1);
+    dlab_ratio_add(&m->failed_jobs, dead > 0 || j->now.is_stuck, 1);
     return path;
 }
 
@@ -160,6 +160,8 @@ static double fold_tasks(job *j)
         const job_task *t = task_of(j, k);
         fold += t->committed ? value_of(k) : 0;
         work += t->committed ? t->work : 0;
+        j->m->unanswered.num += j->now.is_stuck && !t->settled;
+        j->m->success_ratio.den += j->now.is_stuck && !t->settled;
         dlab_ratio_add(&j->m->expired_fraction, t->expired, 1);
     }
     if (fold != j->now.output) dlab_break(&j->m->invariants, INVARIANT_OUTPUT_EQUALS_FOLD);
@@ -179,6 +181,9 @@ static void count_job(job *j)
         if (j->workers[k].task != NOBODY) dlab_dag_kill(j, k);
     if (j->series.end != INT64_MAX) close_intervals(j, j->scheduler.now);
     const double work = fold_tasks(j), path = count_stages(j), workers = (double)j->p->workers;
+    m->unanswered.den = m->success_ratio.den;
+    m->extra_load.den += (double)j->tasks.count;
+    if (j->now.is_stuck) return;
     const double makespan = dlab_seconds(j->scheduler.now), offered = workers * makespan;
     const double busy = fmin(j->now.busy, offered); /* rounding must not take it above the offered time */
     const size_t bulk = (size_t)ceil(BULK * (double)j->commits.count);
@@ -194,7 +199,6 @@ static void count_job(job *j)
     add_parts(&m->idle_fraction, offered - busy, offered);
     add_parts(&m->wasted_fraction, fmin(j->now.wasted, busy), busy);
     if (j->scene != NULL) dlab_dag_show_end(j);
-    m->extra_load.den += (double)j->tasks.count;
     if (makespan > 0) {
         add_parts(&m->speedup, work, makespan);
         add_parts(&m->efficiency, work, offered);
