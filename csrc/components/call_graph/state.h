@@ -55,7 +55,7 @@ enum {
 /* The job, call, service or channel that an event is about; NULL for faults and the crowd. */
 static inline void *event_target(const dlab_event *e) { return (void *)(uintptr_t)e->a; }
 
-/* The target of EVENT_CLIENT is the number of the client; in a pooled load, whether the request is measured. */
+/* The target of EVENT_CLIENT is the number of the client; with a pool, whether the request is measured. */
 static inline void *client_target(uint32_t client) { return (void *)(uintptr_t)client; }
 static inline uint32_t target_client(const void *target) { return (uint32_t)(uintptr_t)target; }
 

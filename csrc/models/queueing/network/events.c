@@ -292,7 +292,7 @@ static int open_faults(simulation *sim)
                                                                 : schedule_next_fault(sim);
 }
 
-/* Emit the intervals of the series that end by this time; at the end of the measured time, the last one too. */
+/* Emit the intervals that end by this time; at the end of the measured time, the last one too. */
 static int emit_intervals(simulation *sim, int64_t time)
 {
     sim->row.nodes_up = 0;
