@@ -75,7 +75,7 @@ def test_the_only_choice_that_fits_wins_over_the_usual_one(prefix):
         ({"hedge_copies": 2}, "hedge_copies has no effect: it applies only if hedge_after is set"),
         ({"max_attempts": 1, "backoff": "1s"}, "backoff has no effect: .* max_attempts is above 1"),
         ({"limiter": "none", "rate_limit": 40}, "rate_limit has no effect"),
-        ({"clients": 5, "arrival_rate": 50}, "clients has no effect"),
+        ({"think_time": 2, "arrival_rate": 50}, "think_time has no effect"),
         ({"topology": "name=db, hedge_copies=2"}, "db.hedge_copies has no effect"),
         ({"topology": "name=db, model=consensus.raft(lease_margin=0.07)"}, "db.lease_margin has no effect"),
     ],

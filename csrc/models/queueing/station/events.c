@@ -367,27 +367,8 @@ static int open_events(events *v)
 {
     const dlab_station_setup *w = v->setup;
     dlab_ctx *ctx = v->ctx;
-    const struct {
-        dlab_sampler *sampler;
-        const dlab_distribution *distribution;
-        double mean;
-    } distributions[] = { { &v->think, &w->station.workload.think_time, 0 },
-                          { &v->patience, &w->station.patience, 0 },
-                          { &v->pause, &w->station.pause, 0 },
-                          { &v->pace, &w->station.workload.interarrival,
-                            (double)w->station.workload.clients / w->station.workload.arrival_rate } };
-    for (size_t i = 0; i < sizeof distributions / sizeof distributions[0]; i++)
-        if (distributions[i].distribution->kind >= 0 &&
-            dlab_sampler_init(distributions[i].sampler, distributions[i].distribution, ctx->pool,
-                              distributions[i].mean, &ctx->arena, &ctx->err))
-            return ctx->err.code;
-    dlab_stream(ctx, &v->service_rng, DLAB_PURPOSE_SERVICE, 0);
-    dlab_stream(ctx, &v->class_rng, DLAB_PURPOSE_CLASS, 0);
-    dlab_stream(ctx, &v->client_rng, DLAB_PURPOSE_CLIENT, 0);
-    dlab_stream(ctx, &v->patience_rng, DLAB_PURPOSE_PATIENCE, 0);
-    dlab_stream(ctx, &v->pause_rng, DLAB_PURPOSE_PAUSE, 0);
     v->gap_next = v->patience_next = BLOCK;
-    if (dlab_station_open_classes(v) || dlab_arrivals_open(&v->arrivals, &w->station.workload, ctx) ||
+    if (dlab_station_open_samplers(v) || dlab_arrivals_open(&v->arrivals, &w->station.workload, ctx) ||
         open_clients(v))
         return ctx->err.code;
     if (dlab_wants(ctx, DLAB_QUEUE_TABLE)) {

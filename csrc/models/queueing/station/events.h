@@ -60,9 +60,9 @@ typedef struct events {
     int64_t shed_job;     /* number of the job that the policy last rejected or dropped */
 } events;
 
-/* Open the idle servers, and the distributions of the classes (service.c). */
+/* Open the idle servers, and all distributions with their streams (service.c). */
 int dlab_station_open_servers(events *sim);
-int dlab_station_open_classes(events *sim);
+int dlab_station_open_samplers(events *sim);
 
 /* Draw the classes and service times of the block of jobs that the next one belongs to. */
 void dlab_station_draw_jobs(events *sim);

@@ -1,4 +1,4 @@
-/* For the simulation by events: the servers, and the classes and service times of jobs. */
+/* For the simulation by events: the servers, the random streams, and the service times of jobs. */
 #include <math.h>
 
 #include <distlab/sampler_inline.h>
@@ -21,7 +21,7 @@ int dlab_station_open_servers(events *v)
     return DLAB_OK;
 }
 
-int dlab_station_open_classes(events *v)
+static int open_classes(events *v)
 {
     const dlab_station_setup *w = v->setup;
     double total = 0, sum = 0;
@@ -36,6 +36,32 @@ int dlab_station_open_classes(events *v)
         v->exponential_classes &= v->services[c].kind == DLAB_DIST_EXPONENTIAL;
     }
     return DLAB_OK;
+}
+
+int dlab_station_open_samplers(events *v)
+{
+    const dlab_station_setup *w = v->setup;
+    dlab_ctx *ctx = v->ctx;
+    const struct {
+        dlab_sampler *sampler;
+        const dlab_distribution *distribution;
+        double mean;
+    } distributions[] = { { &v->think, &w->station.workload.think_time, 0 },
+                          { &v->patience, &w->station.patience, 0 },
+                          { &v->pause, &w->station.pause, 0 },
+                          { &v->pace, &w->station.workload.interarrival,
+                            (double)w->station.workload.clients / w->station.workload.arrival_rate } };
+    for (size_t i = 0; i < sizeof distributions / sizeof distributions[0]; i++)
+        if (distributions[i].distribution->kind >= 0 &&
+            dlab_sampler_init(distributions[i].sampler, distributions[i].distribution, ctx->pool,
+                              distributions[i].mean, &ctx->arena, &ctx->err))
+            return ctx->err.code;
+    dlab_stream(ctx, &v->service_rng, DLAB_PURPOSE_SERVICE, 0);
+    dlab_stream(ctx, &v->class_rng, DLAB_PURPOSE_CLASS, 0);
+    dlab_stream(ctx, &v->client_rng, DLAB_PURPOSE_CLIENT, 0);
+    dlab_stream(ctx, &v->patience_rng, DLAB_PURPOSE_PATIENCE, 0);
+    dlab_stream(ctx, &v->pause_rng, DLAB_PURPOSE_PAUSE, 0);
+    return open_classes(v);
 }
 
 /* Drawing in blocks is faster, and the draws are the same. */
