@@ -377,7 +377,7 @@ def test_a_wrong_row_is_refused(arguments: Setting, message: str) -> None:
 @pytest.mark.parametrize(
     ("name", "setting", "message"),
     [
-        (STATION, {"load": "closed"}, "the load can change only if load is open or partly_open"),
+        (STATION, {"load": "closed"}, "the load can change only if load is open, partly_open or pooled"),
         (BED, {"clients": 4}, "the load can change only if"),
         ("consensus.raft", {}, "put the row into the faults of a lab.testbed"),
         (STATION, {"faults": load(0, 5)}, "a load of 0 must end"),
