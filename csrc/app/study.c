@@ -329,7 +329,8 @@ static int settle_call(dlab_study *s, dlab_study_plan *p)
                              .pool = dlab_tables_pool(&s->tables),
                              .chosen = p->chosen,
                              .catalogue = dlab_catalogue_with(s->sweep.models),
-                             .switched = p->is_exact ? NULL : switched };
+                             .switched = p->is_exact ? NULL : switched,
+                             .keeps_lengths = p->is_exact };
     return dlab_call_settle(&call, &s->err);
 }
 

@@ -17,7 +17,7 @@ static int read_chosen(const dlab_py_model_info *info, PyObject *names, bool *ch
     return 0;
 }
 
-/* The idle settings of a call. They are collected without the GIL. */
+/* The idle settings of a call, or what the frame says of its lengths. They are collected without the GIL. */
 typedef struct idle_list {
     DLAB_TYPED_ROWS(dlab_warning) warnings;
     dlab_memory memory;
@@ -31,7 +31,7 @@ static void collect_idle(void *arg, const dlab_warning *warning)
 }
 
 /* Settle a call without the GIL, so that Ctrl-C can stop it. Returns 0, or -1 with an exception. */
-static int settle_without_gil(dlab_py_state *state, dlab_call call, idle_list *idle)
+static int settle_without_gil(dlab_py_state *state, dlab_call call, idle_list *idle, idle_list *of_lengths)
 {
     dlab_py_gil gil = { 0 };
     const dlab_host host = { dlab_py_poll, &gil };
@@ -40,9 +40,11 @@ static int settle_without_gil(dlab_py_state *state, dlab_call call, idle_list *i
     struct dlab_watch watch = { .host = &host, .stop = &stop, .rows_done = &rows_done };
     call.watch = &watch;
     call.idle = &(dlab_warnings){ collect_idle, idle };
+    call.of_lengths = &(dlab_warnings){ collect_idle, of_lengths };
     dlab_py_release_gil(&gil);
     (void)dlab_call_settle(&call, &idle->err);
     dlab_py_acquire_gil(&gil);
+    if (idle->err.code == DLAB_OK) idle->err = of_lengths->err;
     if (idle->err.code != DLAB_OK && !gil.raised) (void)dlab_py_raise(state, &idle->err);
     return idle->err.code != DLAB_OK || gil.raised ? -1 : 0;
 }
@@ -69,20 +71,34 @@ static PyObject *list_idle(const idle_list *idle)
     return pairs;
 }
 
+/* A list of (code, sentence, parameter). */
+static PyObject *list_of_lengths(const idle_list *list)
+{
+    PyObject *rows = PyList_New(0);
+    for (size_t i = 0; rows != NULL && i < list->warnings.count; i++) {
+        const dlab_warning *warning = &list->warnings.rows[i];
+        const char *code = dlab_warning_code_name(warning->code);
+        if (dlab_py_append(rows, Py_BuildValue("(sss)", code, warning->text, warning->subject)) < 0)
+            Py_CLEAR(rows);
+    }
+    return rows;
+}
+
 PyObject *dlab_py_settle_call(PyObject *module, PyObject *args)
 {
     dlab_py_state *state = dlab_py_state_of(module);
     const char *model;
     PyObject *params, *tables, *names;
-    int is_exact;
-    if (!PyArg_ParseTuple(args, "sOOO!p:settle_call", &model, &params, &tables, &PyTuple_Type, &names,
-                          &is_exact))
+    int is_exact, with_lengths;
+    if (!PyArg_ParseTuple(args, "sOOO!pp:settle_call", &model, &params, &tables, &PyTuple_Type, &names,
+                          &is_exact, &with_lengths))
         return NULL;
     const dlab_py_model_info *info = dlab_py_model_info_of(state, model);
     bool chosen[DLAB_FIELDS_MAX] = { false }, switched[DLAB_FIELDS_MAX] = { false };
+    bool derived[DLAB_FIELDS_MAX] = { false };
     if (info == NULL || read_chosen(info, names, chosen) < 0) return NULL;
 
-    /* Most calls are settled without a look at their rows, so these are not searched for stray padding. */
+    /* No run gets these rows yet, so they are not searched for stray padding. */
     PyArrayObject *rows = dlab_py_structs(params, info->params_dtype, "params");
     if (rows == NULL) return NULL;
     PyObject *result = NULL;
@@ -96,11 +112,15 @@ PyObject *dlab_py_settle_call(PyObject *module, PyObject *args)
                                  .pool = pool.pool,
                                  .chosen = chosen,
                                  .catalogue = dlab_catalogue_with(pool.models),
-                                 .switched = is_exact ? NULL : switched };
-        idle_list idle = { .err.code = DLAB_OK };
-        if (settle_without_gil(state, call, &idle) == 0)
-            result = Py_BuildValue("(OONN)", rows, pool.held, list_switched(&info->params, switched),
-                                   list_idle(&idle));
+                                 .switched = is_exact ? NULL : switched,
+                                 .keeps_lengths = is_exact || !with_lengths,
+                                 .derived = with_lengths ? derived : NULL };
+        idle_list idle = { .err.code = DLAB_OK }, of_lengths = { .err.code = DLAB_OK };
+        if (settle_without_gil(state, call, &idle, &of_lengths) == 0)
+            result = Py_BuildValue("(OONNNN)", rows, pool.held, list_switched(&info->params, switched),
+                                   list_idle(&idle), list_switched(&info->params, derived),
+                                   list_of_lengths(&of_lengths));
+        dlab_rows_free(&of_lengths.warnings, &of_lengths.memory);
         dlab_rows_free(&idle.warnings, &idle.memory);
         dlab_py_pool_close(&pool);
     }

@@ -99,11 +99,6 @@ static int visit_derive(rows_call *call, size_t index, void *derived)
         dlab_field_copy(stored->own, row, stored->own, call->ready.row);
         dlab_field_set_off(stored->word, row);
     }
-    /* The frame may have shortened a default warm-up; see default_warmup.h. */
-    const dlab_layout *params = &call->info->params;
-    for (const dlab_field *field = params->fields; field < params->fields + params->count; field++)
-        if (strcmp(field->name, "warmup") == 0 && !dlab_field_is_off(field, row))
-            dlab_field_copy(field, row, field, call->ready.row);
     return 0;
 }
 
@@ -437,11 +432,11 @@ PyMethodDef dlab_py_rows_methods[] = {
                 "Every row: ranges and the model's own rules; the first bad one raises ('point 3: ...' if "
                 "several).") },
     { "settle_call", dlab_py_settle_call, METH_VARARGS,
-      PyDoc_STR("settle_call(model, params, pool, chosen, exact, /)\n--\n\n"
+      PyDoc_STR("settle_call(model, params, pool, chosen, exact, with_lengths, /)\n--\n\n"
                 "Switch on what `chosen` needs: (rows, tables, switches, [(idle setting, condition)]).") },
     { "derive", core_derive, METH_VARARGS,
       PyDoc_STR("derive(model, params, pool=(), /)\n--\n\n"
-                "A copy as it runs: without stored words, and with a warm-up that fits; bad rows stay.") },
+                "A copy as it runs: without stored words; bad rows stay.") },
     { "warnings", core_warnings, METH_VARARGS,
       PyDoc_STR("warnings(model, params, pool=(), skips_invalid=False, /)\n--\n\n"
                 "{(code, subject, sentence, condition): all rows that have this warning}. Only a setting "

@@ -131,8 +131,15 @@ def setup(text: str, /) -> tuple[str, NDArray[Any], list[tuple[bytes, int]]]:
     """Read and check a model with parameters: (model, row, [(bytes, size of a row) per table])."""
 
 def settle_call(
-    model: str, params: NDArray[Any], pool: Pool, chosen: tuple[str, ...], exact: bool, /
-) -> tuple[NDArray[Any], tuple[NDArray[Any], ...], list[str], list[tuple[str, str]]]:
+    model: str, params: NDArray[Any], pool: Pool, chosen: tuple[str, ...], exact: bool, with_lengths: bool, /
+) -> tuple[
+    NDArray[Any],
+    tuple[NDArray[Any], ...],
+    list[str],
+    list[tuple[str, str]],
+    list[str],
+    list[tuple[str, str, str]],
+]:
     """Switch on what `chosen` needs: (rows, tables, switches, [(idle setting, condition)])."""
 
 def address(

@@ -394,9 +394,8 @@ static void warn_of_component(const dlab_call_graph *w, size_t i, const dlab_poo
     dlab_setup_close(setup);
 }
 
-/* Warn if the warm-up ends within the crowd. The frame warns of a crowd that comes earlier; it compares
- * times, and so cannot tell requests apart that arrive together. */
-static void warn_of_split_crowd(const dlab_call_graph *w, const dlab_pool *pool, dlab_warnings *to)
+/* Warn if a chosen warm-up takes the first requests of the crowd. */
+static void warn_of_early_crowd(const dlab_call_graph *w, const dlab_pool *pool, dlab_warnings *to)
 {
     if (w->options.crowd == 0 || w->skip == 0) return;
     const double wait = w->count > 1 ? 0 : dlab_distribution_mean(&w->services[0].is.service, pool);
@@ -404,9 +403,7 @@ static void warn_of_split_crowd(const dlab_call_graph *w, const dlab_pool *pool,
 
     /* A warm-up that is given in seconds, and ends as the crowd arrives, may be rounded up by one request. */
     const double skipped = (double)w->skip - 1;
-    const double others = (double)(w->skip - w->options.crowd);
     if (dlab_workload_time_of(w->workload, pool, skipped, wait) < crowd_time) return;
-    if (others > 0 && dlab_workload_time_of(w->workload, pool, others, wait) > crowd_time) return;
     dlab_warn_about(to, DLAB_WARNING_WARMUP, "crowd",
                     "the crowd comes too early: the first %lld requests are the warm-up, so metrics leave "
                     "out the first requests of the crowd; set warmup_fraction=0",
@@ -415,7 +412,7 @@ static void warn_of_split_crowd(const dlab_call_graph *w, const dlab_pool *pool,
 
 void dlab_graph_warn(const dlab_call_graph *w, const dlab_pool *pool, dlab_warnings *to)
 {
-    warn_of_split_crowd(w, pool, to);
+    warn_of_early_crowd(w, pool, to);
     if (w->system == NULL) return;
     for (size_t i = 0; i < w->count; i++) warn_of_component(w, i, pool, to);
     warn_of_history(w, pool, to);

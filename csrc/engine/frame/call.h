@@ -20,13 +20,19 @@ typedef struct dlab_call {
      * false. NULL: the rows are exact, like those of a recipe, so nothing is switched or idle. */
     bool *switched;
     struct dlab_warnings *idle; /* takes the settings that can apply to no run; NULL: they are errors */
+
+    bool keeps_lengths; /* the rows repeat earlier runs, or a host sets their lengths; see lengths.h */
+    bool *derived;      /* for each parameter, whether it is a length that was written; may be NULL */
+    /* Takes the faults that the chosen lengths leave unmeasured, and a default length that reached its cap.
+     * NULL: such faults are errors, unless `switched` is NULL. */
+    struct dlab_warnings *of_lengths;
 } dlab_call;
 
 /* Mark the parameter that a setting changes. The name can be an alias, or a path such as "service.mean". */
 void dlab_mark_chosen(bool *chosen, const dlab_model *model, const dlab_layout *params, const char *name);
 
-/* Switch on the mechanisms of the chosen settings, see mechanisms.h. Fail if a run would not keep a chosen
- * value. A row that is invalid for another reason is no error here. */
+/* Switch on the mechanisms of the chosen settings, see mechanisms.h, and derive the lengths that were not
+ * chosen. Fail if a run would not keep a chosen value. A row that is invalid for another reason is no error here. */
 int dlab_call_settle(const dlab_call *call, dlab_error *err);
 
 #endif

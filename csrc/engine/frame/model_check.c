@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "engine/frame/condition.h"
-#include "engine/frame/early_faults.h"
+#include "engine/frame/timed_faults.h"
 #include "engine/frame/frame.h"
 #include "engine/frame/load_model.h"
 #include "engine/frame/metric_rules.h"
@@ -56,7 +56,7 @@ static int check_fields(const dlab_model *model, const dlab_field *fields, size_
     }
     if (fields != model->params) return dlab_metric_rules_check(model, &layout, err);
     if (dlab_conditions_check(model, &layout, err) || dlab_load_rule_check(model, err)) return DLAB_EINVAL;
-    return dlab_early_faults_check(model, err);
+    return dlab_timed_faults_check(model, err);
 }
 
 static int check_table(const dlab_model *model, const dlab_table *table, dlab_error *err)

@@ -61,8 +61,36 @@ bool dlab_warn_of_load(dlab_warnings *to, const dlab_queue_load *load, const cha
     return has_warned;
 }
 
+/* Marks the list of warnings that asks only for relaxation times. */
+static void ignore_warning(void *share, const dlab_warning *warning)
+{
+    (void)share;
+    (void)warning;
+}
+
+void dlab_note_filling(dlab_warnings *to, double filling, double measured)
+{
+    if (to->take != ignore_warning || !(measured > 0)) return;
+    double *share = to->arg;
+    *share = fmax(*share, filling / measured);
+}
+
+void dlab_note_queue(dlab_warnings *to, const dlab_queue_load *load)
+{
+    if (load->start.utilisation < 1 - LOAD_ROUNDING)
+        dlab_note_filling(to, dlab_empty_start_relaxation(load->start), load->start.measured);
+}
+
+double dlab_relaxation_share(const dlab_model *model, const void *params, const dlab_pool *pool)
+{
+    double share = 0;
+    if (model->warn_all != NULL) model->warn_all(params, pool, &(dlab_warnings){ ignore_warning, &share });
+    return share;
+}
+
 bool dlab_warn_if_unsettled(dlab_warnings *to, const dlab_queue_load *load)
 {
+    dlab_note_queue(to, load);
     if (!dlab_is_unsettled(load)) return false;
     dlab_warn_about(to, DLAB_WARNING_UNSETTLED, load->subject,
                     "%sat a utilisation of %.3g, " EMPTY_START " does not settle in this run, and "
@@ -85,6 +113,7 @@ void dlab_warn_if_filling(dlab_warnings *to, const dlab_queue_load *load, double
     const double filling_jobs =
         fmin(final_length * load->utilisation / (load->utilisation - 1), final_length * final_length);
     if (filling_jobs <= load->start.warmup + TOLERATED_BIAS * load->start.measured) return;
+    dlab_note_filling(to, filling_jobs, load->start.measured);
     dlab_warn_about(to, DLAB_WARNING_UNSETTLED, load->subject,
                     "at %.0f %% load the queue is still filling after the warm-up, for about %.3g s in all, "
                     "so waits and losses are too low: raise %s",

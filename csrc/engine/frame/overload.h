@@ -26,7 +26,16 @@ bool dlab_is_unsettled(const dlab_queue_load *load);
 /* Give the warning `unsettled` if that is so. Returns whether it warned. */
 bool dlab_warn_if_unsettled(dlab_warnings *to, const dlab_queue_load *load);
 
-/* Whether this is such a warning. Its figures hold only for a load that never changes. */
+/* The relaxation time of the slowest queue that a model judges in its warn_all(), as a multiple of the
+ * measured time; 0 if it knows of none. Every queue that is passed to dlab_note_queue counts, as do those of
+ * dlab_warn_if_unsettled and dlab_warn_of_load. */
+double dlab_relaxation_share(const dlab_model *model, const void *params, const dlab_pool *pool);
+void dlab_note_queue(dlab_warnings *to, const dlab_queue_load *load);
+
+/* The same for a queue that takes `filling` to fill, in the unit of `measured`. */
+void dlab_note_filling(dlab_warnings *to, double filling, double measured);
+
+/* Whether this is a warning of an empty start. Its figures hold only for a load that never changes. */
 bool dlab_is_about_empty_start(const dlab_warning *warning);
 
 /* Under a steady overload, a queue that stops growing at `final_length` has a steady state. But it loses no

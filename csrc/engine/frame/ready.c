@@ -4,7 +4,7 @@
  * blank cells. */
 #include <string.h>
 
-#include "engine/frame/default_warmup.h"
+#include "engine/frame/lengths.h"
 #include "engine/frame/load_model.h"
 #include "engine/frame/setup_internal.h"
 
@@ -359,7 +359,7 @@ static int check_varied(const dlab_ready *r, dlab_error *err)
 static int check_rules(dlab_ready *r, dlab_error *err)
 {
     const int code = dlab_check_with_load(r->model, r->filled, &r->pool, err);
-    if (code == DLAB_OK || !dlab_shrink_default_warmup(r->layout, r->filled)) return code;
+    if (code == DLAB_OK || !dlab_halve_default_warmup(r->layout, r->filled)) return code;
     err->code = DLAB_OK;
     return dlab_check_with_load(r->model, r->filled, &r->pool, err);
 }

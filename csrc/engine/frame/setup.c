@@ -55,27 +55,38 @@ static dlab_setup *make(const dlab_model *model, const dlab_memory *limits, dlab
     return s;
 }
 
+/* Prepare the row, with the default lengths that it needs unless a host sets them. The setup's own row stays
+ * as it was written, so that a variant of it derives its lengths anew. */
+static int prepare(dlab_setup *s, bool has_host, dlab_error *err)
+{
+    dlab_memory *memory = &s->tables.memory;
+    const bool is_design = s->unchecked.name != NULL;
+    void *row = dlab_memory_realloc(memory, NULL, 0, s->model->params_size, err);
+    if (row == NULL) return err->code;
+    memcpy(row, s->row, s->model->params_size);
+    const dlab_call call = { .model = is_design ? &s->unchecked : s->model,
+                             .params = &s->params,
+                             .rows = row,
+                             .row_count = 1,
+                             .pool = dlab_tables_pool(&s->tables),
+                             .chosen = s->chosen,
+                             .catalogue = s->catalogue,
+                             .watch = s->watch,
+                             .keeps_lengths = is_design };
+    if ((has_host || !dlab_call_settle(&call, err)) &&
+        !dlab_ready_open(&s->ready, call.model, &s->params, &call.pool, s->catalogue, memory, err))
+        (void)dlab_ready_row(&s->ready, row, s->watch, err);
+    dlab_memory_free(memory, row, s->model->params_size);
+    return err->code;
+}
+
 dlab_setup *dlab_setup_finish(dlab_setup *s, const char *changes, const dlab_demand *demand, dlab_error *err)
 {
     if (s->watch != NULL && dlab_must_stop(s->watch)) (void)dlab_fail(err, DLAB_ESTOP, "stopped");
     if (err->code == DLAB_OK && dlab_setup_change(s, changes, err) == DLAB_OK &&
-        (demand == NULL || dlab_setup_adapt(s, demand, err) == DLAB_OK)) {
-        const dlab_pool pool = dlab_tables_pool(&s->tables);
-        const dlab_model *rules = s->unchecked.name != NULL ? &s->unchecked : s->model;
-        const dlab_call call = { .model = rules,
-                                 .params = &s->params,
-                                 .rows = s->row,
-                                 .row_count = 1,
-                                 .pool = pool,
-                                 .chosen = s->chosen,
-                                 .catalogue = s->catalogue,
-                                 .watch = s->watch };
-        /* A host sets the length of a run itself. */
-        if ((demand != NULL || !dlab_call_settle(&call, err)) &&
-            !dlab_ready_open(&s->ready, rules, &s->params, &pool, s->catalogue, &s->tables.memory, err) &&
-            !dlab_ready_row(&s->ready, s->row, s->watch, err))
-            return s;
-    }
+        (demand == NULL || dlab_setup_adapt(s, demand, err) == DLAB_OK) &&
+        prepare(s, demand != NULL, err) == DLAB_OK)
+        return s;
     dlab_setup_close(s);
     return NULL;
 }

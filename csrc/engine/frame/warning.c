@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "engine/frame/early_faults.h"
+#include "engine/frame/lengths.h"
 #include "engine/frame/frame.h"
 #include "engine/frame/guarantees.h"
 #include "engine/frame/mechanisms.h"
@@ -71,6 +71,7 @@ typedef struct subject_list {
     dlab_warnings *to;
     size_t count;
     uint32_t hashes[REMEMBERED_SUBJECTS];
+    bool has_unsettled;
 } subject_list;
 
 /* Pass a warning on with a subject that no other one of its code has at this point. If a model names no
@@ -88,6 +89,7 @@ static void make_subject_unique(void *arg, const dlab_warning *given)
     for (size_t k = 0; k < seen->count; k++) occurrence += seen->hashes[k] == hash;
     if (seen->count < REMEMBERED_SUBJECTS) seen->hashes[seen->count++] = hash;
     if (occurrence > 1) dlab_append(&subject, "#%d", occurrence);
+    seen->has_unsettled |= warning.code == DLAB_WARNING_UNSETTLED;
     seen->to->take(seen->to->arg, &warning);
 }
 
@@ -96,13 +98,15 @@ void dlab_own_warnings(const dlab_model *model, const void *params, const dlab_p
     subject_list seen; /* not cleared as a whole, because that would take longer than most models do */
     seen.to = to;
     seen.count = 0;
+    seen.has_unsettled = false;
     dlab_warnings unique = { make_subject_unique, &seen };
     if (model->warn_all != NULL) dlab_warn_with_load(model, params, pool, &unique);
     if (model->warn != NULL) {
         char text[DLAB_ERROR_TEXT] = "";
         if (model->warn(params, pool, text, sizeof text)) dlab_warn(&unique, "%.*s", (int)sizeof text, text);
     }
-    dlab_early_faults_warn(model, params, pool, &unique);
+    dlab_warn_of_hidden_fault(model, params, pool, &unique);
+    if (!seen.has_unsettled) dlab_warn_of_short_run(model, params, pool, &unique);
     dlab_guarantees_warn(model, params, pool, &unique);
 }
 

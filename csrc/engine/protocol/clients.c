@@ -6,6 +6,7 @@
 
 #include <distlab/vocabulary.h>
 
+#include "engine/frame/overload.h"
 #include "engine/frame/warning.h"
 #include "engine/protocol/cassandra_driver.h"
 #include "engine/protocol/client_load.h"
@@ -92,6 +93,7 @@ void dlab_warn_of_clients(const dlab_clients *p, double warmup, double duration,
     const double wanted = p->client_pace * (duration - warmup);
     const double missing = clients * (behind(duration / think) - behind(warmup / think));
     if (missing <= 0.1 * wanted || missing * missing <= 3 * wanted) return; /* small, or within noise */
+    dlab_note_filling(to, think, duration - warmup);
     dlab_warn_about(to, DLAB_WARNING_UNSETTLED, "clients",
                     "each of clients = %lld thinks for %.3g s on average, so after their start they ask %.0f "
                     "%% less often than set: use fewer clients or a longer duration",

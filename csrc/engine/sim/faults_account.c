@@ -165,13 +165,12 @@ static double warmup_of(const dlab_ctx *ctx)
     return has_own_params ? dlab_param_seconds(ctx->model, ctx->params, "warmup") : 0;
 }
 
-/* Note if the first fault of a row takes the leader away for good in the warm-up. Rows that have a duration,
- * or that name the leader, get their warning before the run: see frame/early_faults.h. */
+/* Note if the first fault of a row takes the leader away for good in a chosen warm-up. */
 static void note_lost_leader(dlab_faults *faults, const dlab_fault *fault)
 {
     const dlab_fault_row *row = &faults->rows[fault->row];
     if (faults->host.leader == NULL || row->time <= 0 || row->duration.kind >= 0 || row->by_hand) return;
-    if (row->time < warmup_of(faults->host.ctx) && !needs_role(faults, fault->row, DLAB_TARGET_LEADER) &&
+    if (row->time < warmup_of(faults->host.ctx) &&
         disables_node(&fault->blow, faults->host.leader(faults->host.self)))
         faults->leader_lost = dlab_ns(row->time);
 }

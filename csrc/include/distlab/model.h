@@ -108,21 +108,28 @@ typedef struct dlab_omission {
 /* The rows of a model's `omissions`: DLAB_OMISSIONS({ .times = "latency", .what = "calls fail" }). */
 #define DLAB_OMISSIONS(...) ((const dlab_omission[]){ __VA_ARGS__, { .times = NULL } })
 
-/* A parameter that is the time of a fault, or of another event with passing effects. The frame warns if it
- * applies and lies within the warm-up. */
+/* A parameter that is the time of a fault, or of another event with passing effects. If it applies, a default
+ * warm-up ends before it, and a default run lasts beyond it. */
 typedef struct dlab_fault_time {
     const char *time;
     const char *length;  /* the parameter for how long the fault lasts; NULL: it is a single event */
     const char *repeats; /* the parameter for its rate, or for the mean time to the next one; NULL: none */
     const char *when;    /* a further condition under which there is such a fault; NULL: none */
+    bool is_lasting;     /* the event changes the system for good, so no warm-up can hide all of it */
 } dlab_fault_time;
 
 /* The rows of `fault_times`: DLAB_FAULT_TIMES({ .time = "stuck_at", .length = "stuck_time" }). */
 #define DLAB_FAULT_TIMES(...) ((const dlab_fault_time[]){ __VA_ARGS__, { .time = NULL } })
 
-/* The nodes whose loss for good begins an episode, such as a failover or the loss of data. Losing another
- * node in the warm-up only sets the scene. Whichever node a fault names as `leader` is always vital. */
-typedef enum dlab_vital { DLAB_NONE_VITAL, DLAB_FIRST_VITAL, DLAB_ALL_VITAL } dlab_vital;
+/* What the default lengths of a run must allow for. Times are in seconds, and 0 means none. */
+typedef struct dlab_time_scales {
+    double start_up;     /* until the system works as usual, such as a first election or filling a cache */
+    double relaxation;   /* for how long a queue remembers its length */
+    double cycle;        /* of the slowest timer whose effect the metrics describe */
+    double recovery;     /* from the end of a fault, or the start of a lasting one, until work is as usual */
+    double arrival_rate; /* 1/s */
+    const char *count;   /* the parameter that counts those arrivals, if it sets the length of a run */
+} dlab_time_scales;
 
 /* The part of a run that is measured, in seconds, and the parameter that sets its beginning. */
 typedef struct dlab_measured_time {
@@ -217,10 +224,9 @@ typedef struct dlab_model {
      * of its failure. A further word NAME@TIME or NAME@TIME+LENGTH marks a fault whose times are parameters.
      * NAME@?PARAMETER is a fault without known times, which the footnote names unless the parameter is 0. */
     const char *course;
-    /* For the warnings of faults in the warm-up, which also cover the rows of a parameter `faults`. */
+    /* For the default lengths of a run, which also allow for the rows of a parameter `faults`. */
     const dlab_fault_time *fault_times; /* ended by a NULL time; NULL: none */
-    dlab_vital vital;
-    const char *vital_when; /* the condition under which those nodes are vital; NULL: always */
+    dlab_time_scales (*time_scales)(const void *params, const dlab_pool *pool); /* optional */
     dlab_load_rule load;
     /* For a warm-up that is a number of jobs: the expected times. NULL: from `warmup` to `duration`. */
     dlab_measured_time (*measured)(const void *params, const dlab_pool *pool);

@@ -198,6 +198,12 @@ def record(notices: Iterable[Notice]) -> list[Notice]:
     return [notice for notice in forwarded if notice.code != "omitted"]
 
 
+def is_users_call() -> bool:
+    """Return whether the user made the current public call, and not a study or another call."""
+    calls = _calls.get()
+    return len(calls) == 1 and not calls[0].is_study
+
+
 def recorded() -> tuple[Notice, ...]:
     """Return the notices recorded so far in the current public call, without duplicates."""
     return tuple(dict.fromkeys(_calls.get()[-1].notices))

@@ -12,6 +12,7 @@ import numpy as np
 from distlab import _core
 from distlab._base import notices
 from distlab._base.checks import refuse, warn
+from distlab._base.notices import Code, Notice
 from distlab._outputs.model_warnings import of_rows, of_runs
 
 if TYPE_CHECKING:
@@ -46,6 +47,7 @@ class Diagnosis:
             self._unused.warn_of_idle()
         if not plan.is_exact and (idle_parts := _refuse_idle_parts(plan, of_model)):
             self._unused.named.update(idle_parts)
+        _judge_lengths(plan)
         _warn_in_groups(of_model)
         if "burst_share" in model.fields and not LOAD_SHAPES.isdisjoint(plan.chosen):
             from distlab._diagnostics.arrivals import warn_of_arrivals
@@ -154,6 +156,19 @@ def refuse_idle(plan: Plan) -> None:
 
     Unused(plan).refuse_idle()
     _refuse_idle_parts(plan, of_rows(plan.model, plan.rows.reshape(-1), plan.pool, mask=True))
+
+
+def _judge_lengths(plan: Plan) -> None:
+    """Refuse chosen lengths that leave the user's faults unmeasured, and warn of a default at its cap.
+
+    Where such a call is not refused, the model's own warnings name the fault.
+    """
+    for code, sentence, name in plan.of_lengths:
+        if code == "unsettled":
+            warn(Notice("unsettled", sentence, (name,), source=plan.model.name))
+        elif not plan.is_exact and notices.is_users_call() and name not in plan.from_preset:
+            kind: Code = "warmup" if code == "warmup" else "unreached"
+            refuse(Notice(kind, sentence, (name,), source=plan.model.name))
 
 
 def _refuse_idle_parts(plan: Plan, of_model: Sequence[notices.Notice]) -> list[str]:

@@ -5,7 +5,8 @@ Runs, sweeps, studies and commands take this step once, and pass its `Plan` on:
 1. The first argument gives the model: a name, a preset, or a function or cluster (the package `user_code`).
 2. The settings name its parts: components, designs and policies (the package `parts`).
 3. The module `design` writes the settings into rows.
-4. The core gets the rows with the chosen parameters, and switches on the mechanisms that these need.
+4. The core gets the rows with the chosen parameters, switches on the mechanisms that these need, and
+   derives the lengths that were not chosen.
 """
 
 from __future__ import annotations
@@ -18,7 +19,7 @@ import numpy as np
 
 from distlab._base.checks import short
 from distlab._base.descriptors import Field
-from distlab._inputs import axis_values, dotted, mechanisms, of_preset
+from distlab._inputs import axis_values, dotted, lengths, mechanisms, of_preset
 from distlab._inputs import design as _design
 from distlab._inputs import params as _params
 from distlab._inputs.design import Axis, Plan
@@ -88,7 +89,8 @@ def _make_plan(model: Model, settings: _design.Settings, check: bool, exact: boo
 
         model = of_plan(model, rows, pool.arrays, dims, chosen, check)
     parameters = dotted.parameters(model, chosen)
-    settled = mechanisms.settle(model, rows, pool.arrays, parameters, exact=exact)
+    with_lengths = lengths.are_derived(model)
+    settled = mechanisms.settle(model, rows, pool.arrays, parameters, exact=exact, with_lengths=with_lengths)
     given_pool = pool.arrays if settled.switched else []
     rows, pool.arrays = settled.rows, settled.pool
     if check:
@@ -98,6 +100,7 @@ def _make_plan(model: Model, settings: _design.Settings, check: bool, exact: boo
     plan.switched = settled.switched
     plan.given_pool = given_pool
     plan.idle = settled.idle
+    plan.of_lengths = settled.of_lengths
     plan.maps = pool.tables_of("links")
     if check:
         plan.check_maps()

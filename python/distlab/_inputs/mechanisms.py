@@ -10,7 +10,7 @@ import numpy as np
 from distlab import _core
 from distlab._base.aliases import Array
 from distlab._base.descriptors import Field
-from distlab._inputs import dotted, params
+from distlab._inputs import dotted, lengths, params
 from distlab._inputs.model import Model
 
 if TYPE_CHECKING:
@@ -25,21 +25,31 @@ class Settled(NamedTuple):
     pool: list[Array]
     switched: list[str]  # the parameters that were switched on, in the rows or in cells of their tables
     idle: dict[str, str]  # the settings that can apply to no run, each with the condition that it needs
+    derived: Sequence[str] = ()  # the default lengths that were changed; see the module `lengths`
+    of_lengths: Sequence[tuple[str, str, str]] = ()  # notices about the lengths: code, sentence, parameter
 
 
 def settle(
-    model: Model, rows: Array, pool: Sequence[Array], chosen: Collection[str], *, exact: bool = False
+    model: Model,
+    rows: Array,
+    pool: Sequence[Array],
+    chosen: Collection[str],
+    *,
+    exact: bool = False,
+    with_lengths: bool = False,
 ) -> Settled:
     """Switch on what the `chosen` parameters need. This can overwrite `rows`, but not the pool.
 
     With `exact`, the rows already say which mechanisms exist, so nothing is switched and nothing is idle.
     """
-    settled_rows, tables, switched, idle = _core.settle_call(
-        model.key, rows.reshape(-1), pool, tuple(chosen), exact
+    settled_rows, tables, switched, idle, derived, of_lengths = _core.settle_call(
+        model.key, rows.reshape(-1), pool, tuple(chosen), exact, with_lengths
     )
     if not switched:
-        return Settled(rows, list(pool), [], dict(idle))
-    return Settled(settled_rows.reshape(rows.shape), list(tables), switched, dict(idle))
+        tables = pool
+    if switched or derived:
+        rows = settled_rows.reshape(rows.shape)
+    return Settled(rows, list(tables), switched, dict(idle), derived, of_lengths)
 
 
 def list_idle(model: Model, rows: Array, pool: Sequence[Array], names: Collection[str]) -> dict[str, str]:
@@ -114,7 +124,8 @@ def revise_names(model: Model, rows: Array, pool: Sequence[Array], names: Collec
     for name in idle:
         used_rows[name] = model.defaults()[name]
     used = [name for name in names if name not in idle]
-    return used + list_off_switches(model, used_rows, pool, dotted.parameters(model, used))
+    used += list_off_switches(model, used_rows, pool, dotted.parameters(model, used))
+    return used + lengths.list_to_state(model, used_rows, pool, dotted.parameters(model, used))
 
 
 def list_keywords(model: Model, row: Array, pool: Sequence[Array]) -> dict[str, Any]:

@@ -13,7 +13,7 @@ from distlab._base.checks import is_nan, text_table, unknown
 from distlab._base.descriptors import Field
 from distlab._base.notices import Notice
 from distlab._base.vocabulary import METRICS
-from distlab._inputs import dotted
+from distlab._inputs import dotted, lengths
 from distlab._inputs import params as _params
 from distlab._inputs.model import Model
 from distlab._inputs.of_preset import PresetUse
@@ -24,18 +24,6 @@ if TYPE_CHECKING:
     from distlab._outputs.layout import Origin
     from distlab._outputs.results import Sweep
     from distlab._outputs.run import Run
-
-
-def _with_used_warmup(result: Rows, values: dict[str, Any]) -> dict[str, Any]:
-    """Return parameters with the warm-up as the core has shortened it, or without it if it then varies."""
-    from distlab._inputs.default_warmup import find_shortened
-
-    used = find_shortened(result.model, result.data.rows, result.data.pool)
-    if used is None:
-        return values
-    if used.min() == used.max():
-        return values | {"warmup": float(used[0])}
-    return {name: value for name, value in values.items() if name != "warmup"}
 
 
 class Metrics(dict):
@@ -219,7 +207,7 @@ class OneRow(Rows):
         replaced = self.model._list_replaced(row)
         used_fields = (f for f in self.model.fields if f.name not in replaced)
         values = {f.name: _params.decode_for_user(self.model, f, row, pool) for f in used_fields}
-        return _with_used_warmup(self, values)
+        return values
 
     @property
     def changed(self):
@@ -256,12 +244,13 @@ class ManyRows(Rows):
         left_out = {*self._varying, *self.model._list_replaced(self.data.rows)}
         fixed_fields = (f for f in self.model.fields if f.name not in left_out)
         values = {f.name: _params.decode_for_user(self.model, f, row, self.data.pool) for f in fixed_fields}
-        return self.model.present(_with_used_warmup(self, values), row, self.data.pool)
+        return self.model.present(values, row, self.data.pool)
 
     @property
     def _varying(self):
         """The names of the parameters that vary, even if only in one cell or in their mean."""
-        return dotted.parameters(self.model, self.varied)
+        names = dotted.parameters(self.model, self.varied)
+        return names + [name for name in lengths.list_varying(self.model, self.data.rows) if name not in names]
 
     @property
     def changed(self):

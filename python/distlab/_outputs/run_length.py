@@ -1,4 +1,4 @@
-"""Say what part of simulated time a table is about: the period of its counts, and a shortened warm-up."""
+"""Say what part of simulated time a table is about: the period of its counts."""
 
 from __future__ import annotations
 
@@ -8,7 +8,6 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from distlab._base import units, vocabulary
-from distlab._inputs import default_warmup
 
 if TYPE_CHECKING:
     from distlab._outputs.results import Sweep
@@ -16,9 +15,8 @@ if TYPE_CHECKING:
 
 
 def remarks(result: Run | Sweep, names: Iterable[str]) -> list[str]:
-    """Return the sentences below a table of these columns, on one line."""
-    sentences = [_describe_period(result, names), _describe_warmup(result)]
-    line = " ".join(filter(None, sentences))
+    """Return the lines below a table of these columns."""
+    line = _describe_period(result, names)
     return [line] if line else []
 
 
@@ -50,13 +48,3 @@ def _is_count(result: Run | Sweep, name: str) -> bool:
     if column.metric in result.model.metrics.names and result.model.metrics[column.metric].type == "bool":
         return False
     return bool(np.nan_to_num(result[name]).any())
-
-
-def _describe_warmup(result: Run | Sweep) -> str:
-    used = default_warmup.find_shortened(result.model, result.data.rows, result.data.pool)
-    if used is None:
-        return ""
-    field = result.model.field("warmup")
-    if used.min() == used.max():
-        return f"warmup is shortened to {units.value_text(used.flat[0], field)}, half of duration."
-    return f"warmup is half of duration where that is at most {units.value_text(field.default, field)}."

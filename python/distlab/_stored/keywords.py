@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from distlab._inputs import dotted, mechanisms, params
+from distlab._inputs import dotted, lengths, mechanisms, params
 from distlab._inputs.model import Model
 from distlab._stored.old_defaults import (
     SUBJECT,
@@ -32,11 +32,12 @@ def list_inherited(
 
 
 def list_off_switches(model: Model, keywords: Mapping[str, Any]) -> dict[str, Any]:
-    """Return the switches that these keywords must state. In 0.5.0, no setting switched a mechanism on."""
+    """Return what these keywords must state. In 0.5.0, no setting switched a mechanism on or set a length."""
     if not model.built_in:
         return {}
     whole, row, pool = write_row(model, keywords)
     names = mechanisms.list_off_switches(whole, row, pool, dotted.parameters(whole, keywords))
+    names += lengths.list_to_state(whole, row, pool, [*dotted.parameters(whole, keywords), *names])
     return {name: whole.field(name).default for name in names}
 
 

@@ -8,7 +8,7 @@ import numpy as np
 
 from distlab._base.aliases import Array
 from distlab._base.descriptors import Field
-from distlab._inputs import params, phrase
+from distlab._inputs import lengths, params, phrase
 from distlab._inputs.model import Model
 from distlab._inputs.table import table
 from distlab._stored.old_defaults import find_place, list_old_defaults, restore_setup
@@ -35,6 +35,8 @@ def restore_rows(
                     cells[column.name] = _make_cell(model, field, column, text, pool)
                 if column.holds_model:
                     _restore_setups(cells, column, pool, release)
+    if {"warmup", "duration"} <= set(model.fields.names) and (rows["warmup"] >= rows["duration"]).any():
+        rows, _ = lengths.derive(model, rows, pool.arrays, (), exact=True)  # 0.5.0 halved it only in the run
     return rows, pool.arrays
 
 

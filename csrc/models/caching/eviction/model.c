@@ -151,11 +151,12 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
                                                            : dlab_demand_check(&p->demand, pool, err);
 }
 
-/* Has the warm-up of drawn requests filled the cache, or outlasted the first entries? */
-static bool is_warm(const params *p, const dlab_pool *pool)
+static const double FILL_REQUESTS_MAX = 1e9;
+
+/* Has a warm-up of so many drawn requests filled the cache, or outlasted the first entries? */
+static bool is_filled_by(const params *p, const dlab_pool *pool, double warmup)
 {
     const dlab_demand_params *d = &p->demand;
-    const double warmup = dlab_demand_warmup(d);
     const double capacity =
         p->memory > 0 ? p->memory / dlab_distribution_mean(&d->object_size, pool) : (double)p->capacity;
     if (p->policy == POPULAR && !isfinite(p->ttl)) return true;
@@ -165,12 +166,28 @@ static bool is_warm(const params *p, const dlab_pool *pool)
                0.99 * fmin(capacity, (double)d->keys);
 }
 
+static bool is_warm(const params *p, const dlab_pool *pool)
+{
+    return is_filled_by(p, pool, dlab_demand_warmup(&p->demand));
+}
+
 /* Without any warm-up, does the filling take more than a twentieth of the run? */
 static bool is_measured_cold(const params *p, const dlab_pool *pool)
 {
     params early = *p;
     early.demand.warmup_fraction = 0.05;
     return p->demand.warmup_fraction == 0 && !is_warm(&early, pool);
+}
+
+static dlab_time_scales time_scales(const void *params_, const dlab_pool *pool)
+{
+    /* The first number of requests that fills the cache, to within a twentieth. */
+    const params *p = params_;
+    const dlab_demand_params *d = &p->demand;
+    if (d->requests.count > 0 || is_warm(p, pool)) return (dlab_time_scales){ 0 };
+    double requests = fmax(1, dlab_demand_warmup(d));
+    while (requests < FILL_REQUESTS_MAX && !is_filled_by(p, pool, requests)) requests *= 1.05;
+    return (dlab_time_scales){ .start_up = requests / d->arrival_rate };
 }
 
 static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
@@ -303,6 +320,7 @@ const dlab_model dlab_caching_eviction = {
     .check = check,
     .warn_all = warn,
     .measured = measured,
+    .time_scales = time_scales,
     .steps = steps,
     .course = "windows.hit_ratio",
     .shared_words = DLAB_SHARED_WORDS(

@@ -176,6 +176,15 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     return dlab_timeline_check(p->faults, processes, pool, err);
 }
 
+static dlab_time_scales time_scales(const void *params_, const dlab_pool *pool)
+{
+    const params *p = params_;
+    (void)pool;
+    /* A process has events of its own, and at most as many again by receiving messages. */
+    return (dlab_time_scales){ .arrival_rate =
+                                   2 * p->computation.event_rate * (double)p->computation.processes };
+}
+
 static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
 {
     const params *p = params_;
@@ -252,6 +261,8 @@ const dlab_model dlab_clocks_logical = {
     .bugs = bugs,
     .check = check,
     .warn_all = warn,
+    .time_scales = time_scales,
+    .load = { .length = "events" },
     .steps = steps,
     .failures = "violations lost_writes reversed broken_snapshots false_concurrency refused",
     .course = "series.throughput series.hlc_lead_max series.queue_length",

@@ -9,7 +9,6 @@
 #include <distlab/guarantee.h>
 
 #include "engine/frame/account.h"
-#include "engine/frame/short_run.h"
 #include "models/clocks/physical/internal.h"
 
 enum { WORK_MAX = 1000000000 }; /* readings, exchanges or writes in a run */
@@ -125,18 +124,20 @@ static void warn_of_unmeasured_skew(const params *p, dlab_warnings *to)
         p->warmup);
 }
 
-/* A clock is furthest from true time just before it is synchronised. A run without a warm-up is meant to show
- * its start. */
-static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
+static dlab_time_scales time_scales(const void *params_, const dlab_pool *pool)
 {
     const params *p = params_;
     const dlab_clocks *clocks = &p->discipline.clocks;
     (void)pool;
-    warn_of_unmeasured_skew(p, to);
-    if (clocks->drift == 0 || p->warmup == 0) return;
-    const dlab_timed_event next_sync = { "sync_interval", "a cycle of drift and synchronisation",
-                                         clocks->sync_interval };
-    dlab_warn_of_slow_cycle(next_sync, p->duration, to);
+    /* A clock is furthest from true time just before it is synchronised. A run without a warm-up is meant to
+     * show its start. */
+    return (dlab_time_scales){ .cycle = clocks->drift != 0 && p->warmup > 0 ? clocks->sync_interval : 0 };
+}
+
+static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
+{
+    (void)pool;
+    warn_of_unmeasured_skew(params_, to);
 }
 
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
@@ -225,6 +226,7 @@ const dlab_model dlab_clocks_physical = {
     .check = check,
     .warn_all = warn,
     .fault_times = DLAB_FAULT_TIMES({ .time = "leap_time" }),
+    .time_scales = time_scales,
     .steps = steps,
     .main_results = "clock_difference_max",
     .failures = "violations lost_updates inversions out_of_bound",

@@ -330,6 +330,7 @@ const dlab_model dlab_consensus_leader_election = {
     .theory_columns = theory_columns,
     .check = check,
     .warn_all = warn,
+    .fault_times = DLAB_FAULT_TIMES({ .time = "failure_time", .is_lasting = true }),
     .steps = steps,
     .theory = theory,
     .course = "series.leaders series.nodes_up series.message_rate",

@@ -21,7 +21,6 @@
 #include "components/raft/search.h"
 #include "components/raft/series.h"
 #include "components/raft/terms.h"
-#include "engine/frame/short_run.h"
 #include "engine/protocol/resending.h"
 #include "engine/protocol/trial_rules.h"
 #include "engine/protocol/trial_series.h"
@@ -283,14 +282,17 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     return dlab_trial_check(&p->trial, servers, servers + dlab_client_count(&p->clients.basic), pool, err);
 }
 
-/* A run begins without a leader. The earliest of n uniform timers ends after 1 / (n + 1) of their spread. */
-static void warn_of_first_election(const params *p, dlab_warnings *to)
+static dlab_time_scales time_scales(const void *params_, const dlab_pool *pool)
 {
-    if (p->driver.stop_at_leader || p->nodes == 1 || !p->cold_start) return;
-    const double spread = dlab_raft_election_spread(&p->raft) / (double)(p->nodes + 1);
-    const dlab_timed_event election = { "election_timeout", "the first election",
-                                        p->raft.election_timeout + spread };
-    dlab_warn_of_start_up(election, p->trial.warmup, p->trial.duration, to);
+    const params *p = params_;
+    (void)pool;
+    /* The earliest of n uniform timers ends after 1 / (n + 1) of their spread. */
+    const double spread = dlab_raft_election_spread(&p->raft);
+    const double first_election = p->raft.election_timeout + spread / (double)(p->nodes + 1);
+    const bool elects_first = p->cold_start && p->nodes > 1 && !p->driver.stop_at_leader;
+    return (dlab_time_scales){ .start_up = elects_first ? first_election : 0,
+                               .recovery = p->raft.election_timeout + spread,
+                               .arrival_rate = fmax(0, p->clients.basic.client_rate) };
 }
 
 static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
@@ -331,7 +333,6 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
                         "retry_timeout = %g s is not below duration = %g s: a client that asks before the "
                         "first leader is elected waits for the rest of the run",
                         p->clients.retry_timeout, p->trial.duration);
-    warn_of_first_election(p, to);
     dlab_warn_of_trial(&p->trial, &p->clients.basic, to);
 }
 
@@ -500,7 +501,9 @@ const dlab_model dlab_consensus_raft = {
     .trace = &dlab_raft_schema,
     .check = check,
     .warn_all = warn,
-    .fault_times = DLAB_FAULT_TIMES({ .time = "leader_crash", .when = "not stop_at_leader" }),
+    .fault_times =
+        DLAB_FAULT_TIMES({ .time = "leader_crash", .when = "not stop_at_leader", .is_lasting = true }),
+    .time_scales = time_scales,
     .steps = steps,
     .target = target,
     .small = "timeouts=2 nodes=3 clients=0 keys=1 pre_vote=false check_quorum=false batch=1 pipeline=1 "

@@ -8,6 +8,7 @@
 #include <distlab/faults.h>
 #include <distlab/vocabulary.h>
 
+#include "engine/frame/setup_internal.h"
 #include "models/lab/testbed/internal.h"
 
 static int check_load(const dlab_testbed_design *design, dlab_error *err)
@@ -35,6 +36,22 @@ static int check(const void *row, const dlab_pool *pool, dlab_error *err)
     const int code = dlab_testbed_design_check(&design, pool, err) ? err->code : check_load(&design, err);
     dlab_testbed_design_close(&design);
     return code;
+}
+
+/* The bed starts with a leader, so only the design's time to recover matters. */
+static dlab_time_scales time_scales(const void *row, const dlab_pool *pool)
+{
+    dlab_error ignored = { .code = DLAB_OK };
+    dlab_testbed_design design;
+    const dlab_testbed_params *params = row;
+    if (params->faults.count == 0 || dlab_testbed_design_open(&design, params, pool, &ignored))
+        return (dlab_time_scales){ 0 };
+    const dlab_setup *store = design.fitted;
+    dlab_time_scales scales = { 0 };
+    if (store->model->time_scales != NULL)
+        scales.recovery = store->model->time_scales(store->ready.row, &store->ready.pool).recovery;
+    dlab_testbed_design_close(&design);
+    return scales;
 }
 
 static void warn(const void *row, const dlab_pool *pool, dlab_warnings *to)
@@ -111,6 +128,7 @@ const dlab_model dlab_lab_testbed = {
     DLAB_THEORY,
     .check = check,
     .warn_all = warn,
+    .time_scales = time_scales,
     .steps = steps,
     .run = dlab_testbed_run,
     .fit_design = dlab_testbed_fit_design,
@@ -126,7 +144,6 @@ const dlab_model dlab_lab_testbed = {
                                   .table = "sites",
                                   .what = "requests from this site fail" }),
     .varying = DLAB_WHENS(DLAB_WHEN_NEVER("failure_timeout heartbeat_interval retry_timeout copies")),
-    .vital = DLAB_FIRST_VITAL,
     .results_version = 2,
     .load = { .rates = "arrival_rate", .when = "not clients" },
 };

@@ -107,22 +107,29 @@ static double steps(const void *params_, const dlab_pool *pool)
            (p->simulate != DLAB_GOSSIP_PART_RUMOUR ? events / 8 : 0);
 }
 
+static dlab_time_scales time_scales(const void *params_, const dlab_pool *pool)
+{
+    const params *p = params_;
+    (void)pool;
+    if (p->simulate == DLAB_GOSSIP_PART_RUMOUR) return (dlab_time_scales){ 0 };
+    const double suspicion_time = p->suspicion_mult * fmax(1, log10((double)p->nodes)) * p->probe_interval;
+    const double detection = suspicion_time + 3 * p->probe_interval;
+    /* The members of `crashes` fail in the first half of the measured time. */
+    return (dlab_time_scales){ .cycle = p->crashes > 0 ? p->warmup + 2 * detection : 0,
+                               .recovery = detection };
+}
+
 static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
 {
     const params *p = params_;
     (void)pool;
     const double apart = (double)p->nodes * (double)p->nodes * p->partition_share;
-    const double suspicion_time = p->suspicion_mult * fmax(1, log10((double)p->nodes)) * p->probe_interval;
     if (p->simulate == DLAB_GOSSIP_PART_RUMOUR) return;
     if (dlab_gossip_is_cut(p) && apart > PAIRS_MANY)
         dlab_warn_about(
             to, DLAB_WARNING_SETTING, "nodes",
             "in a partition of %lld nodes about %.2g pairs lose each other: this takes much time and memory",
             (long long)p->nodes, apart);
-    if (p->crashes == 0 || (p->duration - p->warmup) / 2 > suspicion_time + 3 * p->probe_interval) return;
-    dlab_warn_about(to, DLAB_WARNING_SETTING, "duration",
-                    "a crash is noticed after about %.3g s: with duration = %g s some runs end before that",
-                    suspicion_time + 2 * p->probe_interval, p->duration);
 }
 
 static const char *const theory_columns[] = { "rounds_mean", "first_probe", "residue", "failed_probes",
@@ -217,6 +224,7 @@ const dlab_model dlab_links_gossip_membership = {
     .bugs = bugs,
     .check = check,
     .warn_all = warn,
+    .time_scales = time_scales,
     .steps = steps,
     .target = target,
     .small = "nodes=3 indirect_probes=1 operations=3 timeouts=2",

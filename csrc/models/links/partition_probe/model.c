@@ -16,7 +16,6 @@
 #include <math.h>
 #include <stdio.h>
 
-#include "engine/frame/short_run.h"
 #include "models/links/partition_probe/internal.h"
 
 #define BUGS(X)                                                                                 \
@@ -157,15 +156,20 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     return dlab_timeline_check(p->faults, cut->nodes, pool, err);
 }
 
+static dlab_time_scales time_scales(const void *params_, const dlab_pool *pool)
+{
+    const params *p = params_;
+    (void)pool;
+    const double verdict = (double)p->probe.probes_per_verdict * p->probe.probe_interval;
+    return (dlab_time_scales){ .cycle = verdict, .recovery = verdict };
+}
+
 static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
 {
     const params *p = params_;
     (void)pool;
     const dlab_cut_params *cut = &p->cut;
     const double run_of_probes = (double)(p->probe.probes_per_verdict - 1) * p->probe.probe_interval;
-    const dlab_timed_event verdict = { "probe_interval", "the first verdict",
-                                       run_of_probes + p->probe.probe_interval };
-    dlab_warn_of_slow_cycle(verdict, p->duration, to);
     if (cut->kind == DLAB_CUT_MTU && dlab_cut_stops(cut, cut->message_size) &&
         !dlab_cut_stops(cut, p->probe.probe_size)) {
         dlab_warn_about(to, DLAB_WARNING_SETTING, "probe_size",
@@ -285,6 +289,7 @@ const dlab_model dlab_links_partition_probe = {
     .bugs = bugs,
     .check = check,
     .warn_all = warn,
+    .time_scales = time_scales,
     .steps = steps,
     DLAB_THEORY,
     .failures = "1-leader 1-clients_served missed_cut false_cut",

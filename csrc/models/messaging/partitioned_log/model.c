@@ -207,18 +207,20 @@ static void warn_of_overload(const params *p, const dlab_pool *pool, dlab_warnin
                           active / each, load->arrival_rate);
 }
 
-static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
+static dlab_time_scales time_scales(const void *params_, const dlab_pool *pool)
 {
     const params *p = params_;
     const dlab_consumers_scaling *scaling = &p->group.scaling;
-    const double end = p->log.duration + p->log.heal_time;
+    (void)pool;
+    const bool scales = p->scenario == SCENARIO_CLUSTER && p->group.consumers > 0 &&
+                        scaling->autoscaler != DLAB_SCALER_NONE && p->log.heal_time != OPEN_END;
+    return (dlab_time_scales){ .cycle = scales ? scaling->scale_period : 0 };
+}
+
+static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
+{
+    const params *p = params_;
     if (p->log.heal_time == OPEN_END) return; /* these warnings need the load and the length of the run */
-    if (p->scenario == SCENARIO_CLUSTER && p->group.consumers > 0 &&
-        scaling->autoscaler != DLAB_SCALER_NONE && scaling->scale_period > end)
-        dlab_warn_about(to, DLAB_WARNING_SETTING, "scale_period",
-                        "the run ends at %g s, before the first decision of the autoscaler: raise duration, "
-                        "or lower scale_period = %g s",
-                        end, scaling->scale_period);
     if (p->scenario == SCENARIO_CLUSTER && p->log.max_in_flight < DLAB_LOG_REMEMBERED &&
         p->txn.transaction_interval == 0 && p->group.group_plan.count == 0 &&
         dlab_log_sends_one_by_one(&p->log))
@@ -506,6 +508,9 @@ const dlab_model dlab_messaging_partitioned_log = {
     .trace = &dlab_log_schema,
     .check = check,
     .warn_all = warn,
+    .time_scales = time_scales,
+    .fault_times =
+        DLAB_FAULT_TIMES({ .time = "power_loss_at" }, { .time = "change_at" }, { .time = "hang_at" }),
     .steps = steps,
     .target = target,
     .small = "operations=1 crashes=1 timeouts=1 consumers=2",

@@ -215,7 +215,6 @@ const dlab_model dlab_messaging_queue = {
     .fault_times = DLAB_FAULT_TIMES({ .time = "broker_crash_at" }, { .time = "redrive_at" },
                                     { .time = "stuck_at", .length = "stuck_time" },
                                     { .time = "dependency_fails_at", .length = "dependency_outage" }),
-    .vital = DLAB_ALL_VITAL,
     .steps = steps,
     .adapter = &dlab_queue_adapter,
     DLAB_DESCRIPTOR,

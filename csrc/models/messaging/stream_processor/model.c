@@ -77,6 +77,15 @@ static dlab_stream_params equivalent(const params *all)
     return p;
 }
 
+static dlab_time_scales time_scales(const void *params_, const dlab_pool *pool)
+{
+    const dlab_stream_params settings = equivalent(params_), *p = &settings;
+    (void)pool;
+    const double window = p->window_kind == STREAM_SESSION ? p->session_gap : p->window_size;
+    return (dlab_time_scales){ .cycle = p->operation == STREAM_COUNT ? window + p->watermark_lag + p->lateness
+                                                                     : 0 };
+}
+
 static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
 {
     const dlab_stream_params settings = equivalent(params_), *p = &settings;
@@ -85,12 +94,6 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
                                     .utilisation = dlab_stream_volume(p) / (p->process_rate * p->duration) };
     dlab_warn_of_load(to, &queue,
                       "events arrive faster than process_rate, so the latency grows with duration");
-    const double window = p->window_kind == STREAM_SESSION ? p->session_gap : p->window_size;
-    if (p->operation == STREAM_COUNT && window + p->watermark_lag + p->lateness >= p->duration)
-        dlab_warn_about(
-            to, DLAB_WARNING_SETTING, "duration",
-            "no whole window expires before the input ends, so dropped_fraction is not measured: raise "
-            "duration");
 }
 
 static double steps(const void *params_, const dlab_pool *pool)
@@ -212,6 +215,8 @@ const dlab_model dlab_messaging_stream_processor = {
     .bugs = bugs,
     .check = check,
     .warn_all = warn,
+    .time_scales = time_scales,
+    .fault_times = DLAB_FAULT_TIMES({ .time = "crash_at" }),
     .steps = steps,
     DLAB_THEORY,
     .course = "series.offered|throughput series.queue_length series.result_rate crash@crash_at",

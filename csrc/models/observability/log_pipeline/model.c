@@ -113,6 +113,8 @@ const dlab_model dlab_observability_log_pipeline = {
     .bugs = bugs,
     .check = check,
     .warn_all = warn,
+    .fault_times = DLAB_FAULT_TIMES({ .time = "incident_start", .length = "incident_length" },
+                                    { .time = "backend_down_at" }),
     .steps = steps,
     .theory_columns = dlab_log_pipeline_theory_columns,
     .theory = theory,

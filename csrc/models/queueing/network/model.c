@@ -341,6 +341,7 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *warn
     if (read) warn_of_stations(settings, &net, pool, warnings);
     dlab_arena_free(&ctx.arena);
     if (!dlab_think_is_unsettled(settling, settings->warmup, settings->duration - settings->warmup)) return;
+    dlab_note_filling(warnings, settling, settings->duration - settings->warmup);
     dlab_warn_about(warnings, DLAB_WARNING_UNSETTLED, "clients",
                     "the clients overload a station, and its queue is still filling after warmup = %g s: "
                     "raise warmup to %g s, and duration with it",

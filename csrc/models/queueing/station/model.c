@@ -240,11 +240,13 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
                       load, (long long)s->servers, s->servers == 1 ? "" : "s",
                       dlab_timeline_counted_faults(speed, final_speed));
     if (undisturbed) warn_of_filling(s, pool, offered, service, to, queue.length);
-    if (fills_slowly(s, pool, service))
+    if (fills_slowly(s, pool, service)) {
+        dlab_note_filling(to, (double)s->workload.clients, (double)s->jobs * (1 - s->warmup_fraction));
         dlab_warn_about(to, DLAB_WARNING_UNSETTLED, "clients",
                         "clients = %lld overload the station, and its queue is still filling after the "
                         "warm-up: raise jobs or warmup_fraction",
                         (long long)s->workload.clients);
+    }
     if (service < 1e-6 || s->workload.arrival_rate > 1e6)
         dlab_warn_about(to, DLAB_WARNING_SETTING, "service",
                         "times are whole nanoseconds: below 1 us rounding exceeds 0.05 %% of a time");

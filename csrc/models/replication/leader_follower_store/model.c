@@ -321,6 +321,15 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     return dlab_faults_check_plan(p->faults, servers, pool, err);
 }
 
+static dlab_time_scales time_scales(const void *params_, const dlab_pool *pool)
+{
+    const dlab_leader_follower_store_params *store = &((const params *)params_)->store;
+    (void)pool;
+    const bool fails_over = store->failover != DLAB_LEADER_FOLLOWER_STORE_FAILOVER_NONE;
+    return (dlab_time_scales){ .recovery =
+                                   fails_over ? store->failover_timeout + store->heartbeat_interval : 0 };
+}
+
 static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
 {
     const params *p = params_;
@@ -469,8 +478,7 @@ const dlab_model dlab_replication_leader_follower_store = {
     .check = check,
     .warn_all = warn,
     .fault_times = DLAB_FAULT_TIMES({ .time = "stall_start" }),
-    .vital = DLAB_FIRST_VITAL, /* server 0 leads first */
-    .vital_when = "failover != none",
+    .time_scales = time_scales,
     .steps = steps,
     .target = target,
     .small = "timeouts=1 operations=1 in_flight=6 followers=2 keys=1 ack=majority fencing=off reads=0",

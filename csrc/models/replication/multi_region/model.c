@@ -354,6 +354,12 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     return dlab_trial_check(&trial_params, store.first_client, store.first_client + users, pool, err);
 }
 
+static dlab_time_scales time_scales(const void *params_, const dlab_pool *pool)
+{
+    (void)pool;
+    return (dlab_time_scales){ .recovery = ((const params *)params_)->store.detect };
+}
+
 static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
 {
     const params *p = params_;
@@ -495,6 +501,7 @@ const dlab_model dlab_replication_multi_region = {
     .results_version = 3,
     .warn_all = warn,
     .fault_times = DLAB_FAULT_TIMES({ .time = "outage_start", .length = "outage" }),
+    .time_scales = time_scales,
     .steps = steps,
     .target = target,
     .small =

@@ -13,7 +13,6 @@
 #include "components/scaler/rules.h"
 #include "engine/frame/load_changes.h"
 #include "engine/frame/overload.h"
-#include "engine/frame/short_run.h"
 #include "engine/sim/whens.h"
 #include "models/services/autoscaler/autoscaler.h"
 
@@ -117,6 +116,14 @@ static void warn_of_missed_idle_times(const dlab_autoscaler *f, dlab_warnings *t
                     "misses those cold starts: use method=events");
 }
 
+static dlab_time_scales time_scales(const void *params_, const dlab_pool *pool)
+{
+    const dlab_scaler *scaler = &settings_of(params_)->scaler;
+    (void)pool;
+    const double growth = scaler->scale_period + scaler->startup_time;
+    return (dlab_time_scales){ .cycle = scaler->autoscaler != DLAB_SCALER_NONE ? growth : 0 };
+}
+
 static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
 {
     const dlab_autoscaler *f = settings_of(params_);
@@ -124,9 +131,6 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
     const double busy = f->load.arrival_rate * dlab_distribution_mean(&f->service, pool) / (double)f->workers;
     warn_of_fixed_capacity(f, busy, to);
     warn_of_missed_idle_times(f, to);
-    const dlab_timed_event growth = { a->startup_time > a->scale_period ? "startup_time" : "scale_period",
-                                      "adding a replica", a->scale_period + a->startup_time };
-    if (a->autoscaler != DLAB_SCALER_NONE) dlab_warn_of_slow_cycle(growth, f->duration, to);
     if (f->queue == DLAB_NO_QUEUE && f->method == DLAB_AUTOSCALER_FLUID)
         dlab_warn_about(
             to, DLAB_WARNING_SETTING, "queue",
@@ -230,6 +234,7 @@ const dlab_model dlab_services_autoscaler = {
     .bugs = bugs,
     .check = check,
     .warn_all = warn,
+    .time_scales = time_scales,
     .steps = steps,
     .course = "fleet.offered|capacity|goodput fleet.backlog fleet.replicas",
     .shared_words = DLAB_SHARED_WORDS(DLAB_ALIAS("nodes", "replicas")),

@@ -14,6 +14,7 @@
 #include <distlab/vocabulary.h>
 
 #include "components/scaler/rules.h"
+#include "engine/frame/overload.h"
 #include "engine/base/counts.h"
 #include "engine/base/queue_memory.h"
 #include "components/call_graph/system.h"
@@ -215,6 +216,7 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
     if (clients * service <= speedup * (double)p->options.replicas * cycle ||
         !dlab_think_is_unsettled(clients, skip, (double)p->jobs - skip))
         return;
+    dlab_note_filling(to, clients, (double)p->jobs - skip);
     dlab_warn_about(to, DLAB_WARNING_UNSETTLED, "clients",
                     "clients = %lld overload the service, and its queue is still filling after the warm-up: "
                     "raise jobs or warmup_fraction",

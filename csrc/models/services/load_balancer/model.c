@@ -187,6 +187,7 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
                                       .start = { load, 1 + dlab_distribution_scv(&p->service, pool),
                                                  rate * p->warmup, rate * (p->duration - p->warmup) },
                                       .run_jobs = rate * p->duration * (double)p->servers };
+    if (random) dlab_note_queue(to, &filling);
     if (random && p->warmup > 0 && dlab_is_unsettled(&filling))
         dlab_warn_about(to, DLAB_WARNING_UNSETTLED, "offered_load",
                         "queues need about %.3g s to fill at this load, so latency is too low; raise warmup "
@@ -323,11 +324,9 @@ const dlab_model dlab_services_load_balancer = {
     .bugs = bugs,
     .check = check,
     .warn_all = warn,
-    .fault_times =
-        DLAB_FAULT_TIMES({ .time = "dependency_fails_at", .length = "dependency_outage" },
-                         { .time = "rollout_at" }, { .time = "added_at", .when = "startup_time > 0" }),
-    .vital = DLAB_ALL_VITAL,
-    .vital_when = "health_check != none or outlier_detection != none",
+    .fault_times = DLAB_FAULT_TIMES({ .time = "dependency_fails_at", .length = "dependency_outage" },
+                                    { .time = "rollout_at", .is_lasting = true },
+                                    { .time = "added_at", .is_lasting = true }),
     .steps = steps,
     DLAB_DESCRIPTOR,
     DLAB_THEORY,

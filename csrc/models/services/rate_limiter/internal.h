@@ -132,6 +132,9 @@ void dlab_rate_limiter_show_request(simulation *s, int64_t now, const limit *l, 
 /* Warn if the warm-up is too short for limiters that start full. */
 void dlab_rate_limiter_warn_of_start(const params *p, const dlab_pool *pool, dlab_warnings *to);
 
+/* What the default lengths must cover, so that there is no such warning. */
+dlab_time_scales dlab_rate_limiter_time_scales(const void *params, const dlab_pool *pool);
+
 /* Set values[0] to the admitted rate and values[1] to the rejected share; NaN where no closed form holds. */
 int dlab_rate_limiter_expect(const params *p, double *values, dlab_ctx *ctx);
 

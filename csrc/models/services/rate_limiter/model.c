@@ -256,6 +256,7 @@ const dlab_model dlab_services_rate_limiter = {
     .bugs = bugs,
     .check = check,
     .warn_all = warn,
+    .time_scales = dlab_rate_limiter_time_scales,
     .steps = steps,
     .course = "load.offered|admitted",
     .shared_words = DLAB_SHARED_WORDS(DLAB_RESULT_ALIAS("throughput", "admitted")),

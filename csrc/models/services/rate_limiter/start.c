@@ -147,11 +147,22 @@ static double start_bias(const params *p, measurement m)
     return sum.steady > 0 ? sum.extra / sum.steady : 0;
 }
 
+/* The time after which the tokens of the full bucket no longer show. */
+static double time_to_drain(const params *p, measurement m)
+{
+    while (start_bias(p, m) > NEGLIGIBLE) m.from *= 1.25;
+    return m.from;
+}
+
+static bool has_too_few_windows(const params *p, measurement m)
+{
+    return m.length < p->quota.limit.rate_window / NOTICEABLE && fabs(start_bias(p, m)) > NOTICEABLE;
+}
+
 static void warn_of_full_bucket(const params *p, measurement m, dlab_warnings *to)
 {
     if (!(start_bias(p, m) > NOTICEABLE)) return;
-    while (start_bias(p, m) > NEGLIGIBLE) m.from *= 1.25;
-    const double warmup = ceil(1.5 * m.from); /* with a margin for the errors of the estimate */
+    const double warmup = ceil(1.5 * time_to_drain(p, m)); /* with a margin for the errors of the estimate */
     dlab_warn_about(
         to, DLAB_WARNING_UNSETTLED, "rate_burst",
         "the bucket starts full and its tokens outlast the warm-up, so admitted is higher than in the "
@@ -162,9 +173,8 @@ static void warn_of_full_bucket(const params *p, measurement m, dlab_warnings *t
 static void warn_of_few_windows(const params *p, measurement m, dlab_warnings *to)
 {
     const double window = p->quota.limit.rate_window, enough = 1 / NOTICEABLE; /* one window more or less */
-    if (m.length >= enough * window) return;
+    if (!has_too_few_windows(p, m)) return;
     const double bias = start_bias(p, m);
-    if (!(fabs(bias) > NOTICEABLE)) return;
     const double skipped = fmax(2, ceil(m.from / window));
     const double measured =
         p->quota.limit.limiter == DLAB_LIMITER_SLIDING_LOG ? enough + 1 : 2 + ceil(m.length / window);
@@ -174,14 +184,33 @@ static void warn_of_few_windows(const params *p, measurement m, dlab_warnings *t
                     bias > 0 ? "higher" : "lower", skipped * window, (skipped + measured) * window);
 }
 
-void dlab_rate_limiter_warn_of_start(const params *p, const dlab_pool *pool, dlab_warnings *to)
+/* The measurement of a run that is meant to show a steady state; one of length 0 for any other. */
+static measurement steady_measurement(const params *p, const dlab_pool *pool)
 {
     const dlab_workload *w = &p->workload;
     if (p->quota.limit.limiter == DLAB_LIMITER_NONE || dlab_quota_has_policy(&p->quota) ||
         dlab_ns(p->warmup) == 0 || !dlab_workload_is_steady(w))
-        return;
-    const measurement m = { p->warmup, p->duration - p->warmup,
-                            dlab_distribution_scv(&w->interarrival, pool) };
+        return (measurement){ .length = 0 };
+    return (measurement){ p->warmup, p->duration - p->warmup, dlab_distribution_scv(&w->interarrival, pool) };
+}
+
+void dlab_rate_limiter_warn_of_start(const params *p, const dlab_pool *pool, dlab_warnings *to)
+{
+    const measurement m = steady_measurement(p, pool);
+    if (m.length == 0) return;
     if (dlab_rate_limit_quota(&p->quota.limit) > 0) warn_of_few_windows(p, m, to);
     else warn_of_full_bucket(p, m, to);
+}
+
+dlab_time_scales dlab_rate_limiter_time_scales(const void *params_, const dlab_pool *pool)
+{
+    const params *p = params_;
+    const measurement m = steady_measurement(p, pool);
+    if (m.length == 0) return (dlab_time_scales){ 0 };
+    if (dlab_rate_limit_quota(&p->quota.limit) == 0)
+        return (dlab_time_scales){ .start_up = start_bias(p, m) > NOTICEABLE ? time_to_drain(p, m) : 0 };
+    /* The results must average over so many windows that one more or less does not matter. */
+    const double window = p->quota.limit.rate_window;
+    if (!has_too_few_windows(p, m)) return (dlab_time_scales){ 0 };
+    return (dlab_time_scales){ .start_up = window, .cycle = m.from + window / NOTICEABLE };
 }

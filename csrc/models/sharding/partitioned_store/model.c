@@ -169,7 +169,7 @@ const dlab_model dlab_sharding_partitioned_store = {
     .bugs = bugs,
     .check = check,
     .warn_all = warn,
-    .fault_times = DLAB_FAULT_TIMES({ .time = "change_at", .when = "change_at > 0" }),
+    .fault_times = DLAB_FAULT_TIMES({ .time = "change_at", .when = "change_at > 0", .is_lasting = true }),
     .steps = steps,
     .course = "load.offered load.backlog stall@?stall_chance",
     .shared_words = DLAB_SHARED_WORDS(DLAB_ALIAS("nodes", "shards"), DLAB_READ_FRACTION_ALIAS),

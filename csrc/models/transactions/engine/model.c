@@ -154,6 +154,15 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     return DLAB_OK;
 }
 
+static dlab_time_scales time_scales(const void *params_, const dlab_pool *pool)
+{
+    const dlab_engine_workload *w = &((const params *)params_)->workload;
+    /* The clients are fastest if no transaction waits for another. */
+    const double round = (double)w->ops * dlab_distribution_mean(&w->service, pool) +
+                         dlab_distribution_mean(&w->think_time, pool);
+    return (dlab_time_scales){ .arrival_rate = (double)w->concurrency / round };
+}
+
 static double steps(const void *params_, const dlab_pool *pool)
 {
     const params *p = params_;
@@ -328,6 +337,8 @@ const dlab_model dlab_transactions_engine = {
     .outputs = dlab_engine_tables,
     .bugs = bugs,
     .check = check,
+    .time_scales = time_scales,
+    .load = { .length = "transaction_count" },
     .steps = steps,
     DLAB_THEORY,
     .course = "series.throughput series.abort_fraction series.queue_length",

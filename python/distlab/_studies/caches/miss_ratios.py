@@ -16,7 +16,7 @@ from distlab._base.notices import Notice
 from distlab._diagnostics.studies import HasWarnings, format_warnings, keeps_warnings, pass_on
 from distlab._engine.run import run
 from distlab._inputs import params as parameters
-from distlab._inputs.call import check_one
+from distlab._inputs.call import check_one, resolve
 from distlab._inputs.model import find
 from distlab._inputs.table import Table
 from distlab._markup import report
@@ -178,6 +178,11 @@ def miss_ratios(
     tuning = {name: params.pop(name) for name in OF_POLICIES if name in params}
     model = find(MODEL)
     check_one(model, {name: params[name] for name in params if name in model.fields}, "dl.miss_ratios")
+    if sizes is not None:  # all caches see the same requests, which must fill the largest
+        plan = resolve(MODEL, params | {axis: sizes[-1]})
+        defaults = model.defaults()
+        derived = (name for name in ("request_count", "warmup_fraction") if plan.rows[name] != defaults[name])
+        params = {name: plan.rows[name].item() for name in derived} | params
     reference_run = run(MODEL, seed=seed, keep=["curve", "stream"], **{axis: 1}, **params)
     curve = reference_run.tables["curve"]
     stream = reference_run.tables["stream"]

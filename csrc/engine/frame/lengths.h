@@ -1,0 +1,25 @@
+/* The lengths of a run: its warm-up, and its `duration` or its number of arrivals.
+ *
+ * The defaults in a model's fields are a floor. Where the faults of a call or the model's time scales need
+ * other lengths, those that the user did not choose are written into the rows.
+ * docs/reference/run_length.md states the rules to users. */
+#ifndef DISTLAB_FRAME_LENGTHS_H
+#define DISTLAB_FRAME_LENGTHS_H
+#include "engine/frame/call.h"
+
+/* Derive the lengths that the call has not chosen, and check the chosen ones against its faults. */
+int dlab_lengths_settle(const dlab_call *call, dlab_error *err);
+
+/* If `warmup` has its default and is not below `duration`, set it to half of that and return true. This also
+ * serves the rows that come from no call, such as those of dlab_sweep. */
+bool dlab_halve_default_warmup(const dlab_layout *params, void *row);
+
+/* Warn if the warm-up of a prepared row hides a whole fault. */
+void dlab_warn_of_hidden_fault(const dlab_model *model, const void *params, const dlab_pool *pool,
+                               dlab_warnings *to);
+
+/* Warn if its lengths are short against its model's start-up or slowest timer. */
+void dlab_warn_of_short_run(const dlab_model *model, const void *params, const dlab_pool *pool,
+                            dlab_warnings *to);
+
+#endif
