@@ -24,7 +24,7 @@ def notices(call, model, **setting):
             RAFT,
             {"duration": 2, "election_spread": 0, "retry_timeout": 5, "leader_crash": 0.5}
             | {"faults": "kind=pause, node=0, at=0.2, lasts=0.1"},
-            ["election_spread = 0", "retry_timeout = 5 s", "row 0 of faults", "leader_crash comes too early"],
+            ["election_spread = 0", "retry_timeout = 5 s", "row 0 of faults"],
         ),
         (RAFT, {"duration": 0.25, "warmup": 0, "retry_timeout": 1}, ["retry_timeout = 1 s"]),
         (
@@ -49,6 +49,7 @@ def notices(call, model, **setting):
         ),
     ],
 )
+@pytest.mark.exact_rows  # a plain call fits its lengths to the faults, or is refused
 def test_independent_warnings_come_together(model, setting, starts):
     said = [notice.sentence for notice in notices(dl.run, model, **setting)]
     assert [start for start in starts if not any(one.startswith(start) for one in said)] == []
@@ -70,6 +71,7 @@ def test_each_component_gives_each_kind():
 
 def test_a_sweep_gives_each_warning_once_with_its_first_point():
     setting = {"arrival_rate": [150, 200, 20], "jobs": 2000, "faults": "kind=pause, node=0, at=4, lasts=1"}
+    setting["warmup_fraction"] = 0.1
     overload, early = (
         n for n in notices(dl.sweep, "queueing.station", **setting, reps=1) if n.kind == "model"
     )

@@ -77,6 +77,7 @@ def test_a_replica_sends_all_operations_that_another_lacks(ops: int) -> None:
     assert run.convergence_time <= 0.1 + 0.05 + 0.01
 
 
+@pytest.mark.exact_rows  # a plain call refuses a warm-up that hides the fault
 def test_a_site_repeats_its_writes_faster_than_it_takes_new_ones() -> None:
     """The timer for retransmissions fires about once in a round trip."""
     load = {"arrival_rate": 1000, "sites": 2, "dependency": "vector", "delay": "100ms", "retry_timeout": 0.25}

@@ -9,6 +9,7 @@ import numpy as np
 import pytest
 
 import distlab as dl
+from distlab._inputs.call import resolve
 
 THINK_TIMES = ["5s", "uniform(4.5s, 5.5s)", "exponential(1s) + 4s"]
 SERVICE = "exponential(10ms)"
@@ -67,7 +68,7 @@ def test_sessions_with_a_constant_think_time_do_not_act_at_once() -> None:
 @pytest.mark.parametrize(
     ("model", "short", "long"),
     [
-        ("queueing.network", {"method": "simulation"}, {"warmup": 80, "duration": 140}),
+        ("queueing.network", {"method": "simulation", "duration": 60}, {"warmup": 80, "duration": 140}),
         ("queueing.station", {"load": "closed", "jobs": 5000}, {"jobs": 50000}),
         ("services.graph", {"load": "closed", "jobs": 5000, "workers": 1, "queue": None}, {"jobs": 50000}),
     ],
@@ -83,8 +84,9 @@ def test_a_queue_that_is_still_filling_is_named(model: str, short: Any, long: An
 @pytest.mark.parametrize("model", ["consensus.raft", "replication.leaderless_quorum_kv"])
 def test_clients_of_a_store_that_have_hardly_begun_are_named(model: str) -> None:
     with pytest.warns(UserWarning, match="ask 34 % less often"):
-        run = dl.run(model, clients=1000, client_pace=100)
+        run = dl.run(model, clients=1000, client_pace=100, duration=10)
     assert run.throughput == pytest.approx(66, rel=0.12)  # four standard deviations
+    assert resolve(model, {"clients": 1000, "client_pace": 100}).rows["warmup"] > 1
 
 
 def test_clients_of_a_lock_do_not_all_want_it_at_once() -> None:

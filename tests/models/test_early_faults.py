@@ -1,4 +1,4 @@
-"""A fault within the warm-up warns, because metrics miss its effects. One that sets the scene does not."""
+"""A default warm-up ends before the first fault. A chosen one that hides a whole fault is refused."""
 
 import re
 import warnings
@@ -8,6 +8,7 @@ import pytest
 import distlab as dl
 from distlab import _core
 from distlab._base.checks import notices_of
+from distlab._inputs.call import resolve
 
 RAFT, STORE, TIER = "consensus.raft", "replication.leader_follower_store", "caching.tier"
 QUEUE, BALANCER, GRAPH = "messaging.queue", "services.load_balancer", "services.graph"
@@ -15,12 +16,21 @@ REGIONS, NETWORK = "replication.multi_region", "queueing.network"
 BEHIND = {"pattern": "write_behind", "write_rate": 100}
 
 
-def run_at(model, time, fault, setting):
-    """Three runs with the fault, a parameter or a row, at this time; and their warnings of it."""
+def with_fault(model, time, fault, setting):
+    """The settings with the fault, a parameter or a row, at this time, and with a long warm-up."""
     given = {"faults": f"{fault}, at={time}"} if "=" in fault else {fault: time}
     has_share = "warmup_fraction" in dl.Model(model).fields
     length = {"warmup_fraction": 0.5} if has_share else {"warmup": 3, "duration": 8}
-    return run_with(model, length | setting | given)
+    return length | setting | given
+
+
+def run_at(model, time, fault, setting):
+    """Three runs with those settings, and their warnings of the fault."""
+    return run_with(model, with_fault(model, time, fault, setting))
+
+
+def without_warm_up(setting):
+    return {name: value for name, value in setting.items() if not name.startswith("warmup")}
 
 
 def run_with(model, setting, words="too early", reps=3):
@@ -78,7 +88,7 @@ EPISODES = [
     (BALANCER, "dependency_fails_at", {"dependency_outage": 1}, "unavailability"),
     (BALANCER, "added_at", {"added_servers": 2, "startup_time": 1}, "unavailability"),
     (BALANCER, "rollout_at", {"startup_time": 0.2, "warmup": 30, "duration": 40}, "unavailability"),
-    (REGIONS, "outage_start", {"outage": 1}, "downtime"),
+    (REGIONS, "outage_start", {"outage": 1}, "latency_max"),
     (TIER, "change_at", {"change": 1, "shards": 2}, "peak_origin_rate"),
     (
         "sharding.partitioned_store",
@@ -131,30 +141,38 @@ EPISODES_AMONG_JOBS = [
 ]
 
 
-@pytest.mark.parametrize(("model", "fault", "setting", "metric"), EPISODES)
-def test_a_fault_that_the_metrics_miss_warns(model, fault, setting, metric):
-    early, warned = run_at(model, 1, fault, setting)
-    margin = 10 if fault == "leap_time" else 0.01  # a leap second ends at that time
-    late, unwarned = run_at(model, setting.get("warmup", 3) + margin, fault, setting)
-    assert early.mean(metric) < late.mean(metric)
-    assert len(warned) == 1 and "it begins at 1 s, but measurement starts at warmup" in warned[0]
-    assert not unwarned
+@pytest.mark.parametrize(("model", "fault", "setting", "metric"), EPISODES + EPISODES_AMONG_JOBS)
+def test_a_default_warm_up_measures_a_fault_that_a_longer_one_misses(model, fault, setting, metric):
+    chosen = with_fault(model, 1, fault, setting)
+    plain = without_warm_up(chosen)
+    measured, warned = run_with(model, plain)
+    name = "warmup_fraction" if "warmup_fraction" in chosen else "warmup"
+    warm_ups = [measured.params[name] or 0, chosen[name] or 0.5]
+    both, _ = run_with(model, plain | {name: warm_ups})
+    assert not warned
+    assert both.mean(metric)[1] < both.mean(metric)[0] == pytest.approx(measured.mean(metric))
 
 
-@pytest.mark.parametrize(("model", "fault", "setting", "metric"), EPISODES_AMONG_JOBS)
-def test_a_fault_among_the_jobs_of_the_warm_up_warns(model, fault, setting, metric):
-    (early, warned), (late, unwarned) = (run_at(model, time, fault, setting) for time in (1, 16))
-    assert early.mean(metric) < late.mean(metric)
-    assert len(warned) == 1 and 10 <= float(re.search(r"starts at about (\S+) s", warned[0])[1]) <= 13
-    assert warned[0].endswith("lower warmup_jobs" if "warmup_jobs" in setting else "lower warmup_fraction")
-    assert not unwarned
+@pytest.mark.parametrize(
+    ("model", "fault", "setting"),
+    [
+        (RAFT, "kind=crash, target=each, lasts=0.5", {}),
+        (TIER, "purge_at", {}),
+        (QUEUE, "stuck_at", {"stuck_time": 1.5}),
+        (GRAPH, PAUSE, {"jobs": 2000}),
+        ("queueing.station", PAUSE, {"jobs": 1000, "warmup_fraction": 0, "warmup_jobs": 1000}),
+    ],
+)
+def test_a_chosen_warm_up_that_hides_a_whole_fault_is_refused(model, fault, setting):
+    with pytest.raises(
+        ValueError, match="comes too early: it begins at 1 s, and is over when the warm-up ends"
+    ):
+        run_at(model, 1, fault, setting)
 
 
-def test_a_drawn_fault_that_never_ends_warns_if_it_often_comes_early():
-    setting = {"duration": 8, **BEHIND, "faults": "kind=crash, node=1, rate=2"}
-    (cut, warned), (whole, unwarned) = (run_with(TIER, setting | {"warmup": time}) for time in (3, 0.01))
-    assert cut.mean("lost") == 0 < whole.mean("lost")
-    assert len(warned) == 1 and "it strikes only once, after 0.5 s on average" in warned[0] and not unwarned
+def test_only_the_points_whose_warm_up_hides_the_fault_warn():
+    runs, _ = run_with(TIER, {"purge_at": [1, 4], "warmup": 3, "duration": 5}, reps=1)
+    assert [(notice.code, notice.points) for notice in runs.warnings] == [("warmup", (0,))]
 
 
 def test_faults_that_recur_are_a_steady_state_wherever_they_begin():
@@ -245,16 +263,15 @@ def test_a_fault_that_begins_no_single_episode_does_not_warn(model, time, fault,
     assert not run_at(model, time, fault, setting)[1]
 
 
-def test_the_warning_names_the_row():
-    plan = "kind=clock_drift, node=0, amount=2, at=0; kind=clock_jump, node=1, amount=1, at=30"
-    with pytest.warns(dl.DistlabWarning, match="row 1 of faults comes too early.* warmup = 100 s"):
-        dl.run("clocks.physical", faults=plan, duration=200, seed=1)
+def test_the_refusal_names_the_row():
+    plan = "kind=clock_drift, node=0, amount=2, at=0; kind=clock_jump, node=1, amount=1, at=30, lasts=5"
+    with pytest.raises(ValueError, match="row 1 of faults comes too early.* ends at 100 s"):
+        dl.run("clocks.physical", faults=plan, duration=200, warmup=100, seed=1)
 
 
-def test_one_warning_counts_all_early_rows():
+def test_the_default_warm_up_ends_with_the_earliest_row():
     plan = "; ".join(f"kind=pause, node=0, at={time}, lasts=0.1" for time in (4, 1, 1.5, 2))
-    (warned,) = run_with(TIER, {"warmup": 3, "duration": 5, "faults": plan})[1]
-    assert warned.startswith("row 1 of faults comes too early, like 2 more: it begins at 1 s")
+    assert resolve(BALANCER, {"faults": plan}).rows["warmup"] == 1
 
 
 STATION = "queueing.station"
@@ -262,20 +279,26 @@ JOBS = {"jobs": 4000, "arrival_rate": 40, "warmup_fraction": 0.25}  # a warm-up 
 
 
 @pytest.mark.parametrize(
-    ("model", "setting", "words"),
+    ("model", "setting", "begin"),
     [
-        (GRAPH, JOBS | {"crowd": 4000}, "the crowd comes too early"),
-        (GRAPH, JOBS | {"crowd": 800, "crowd_time": 15}, "the crowd comes too early"),
-        (STATION, JOBS | {"profile": "pulse", "period": 10}, "the pulse that ends"),
-        (STATION, JOBS | {"profile": "pulse", "period": 40, "burst_share": 0.75}, "the pulse that ends"),
-        (STATION, JOBS | {"profile": "ramp", "period": 5}, "the ramp that ends"),
-        (STATION, JOBS | {"faults": "kind=load, amount=2, at=10, lasts=30"}, "row 0 of faults"),
-        (STATION, JOBS | {"faults": "kind=load, amount=2, at=10"}, "row 0 of faults"),
+        (GRAPH, {"crowd": 4000}, 0),
+        (GRAPH, {"crowd": 800, "crowd_time": 15}, 15),
+        (STATION, {"profile": "pulse", "period": 10, "burst_share": 0.2}, 8),
+        (STATION, {"profile": "pulse", "period": 40, "burst_share": 0.75}, 10),
+        (STATION, {"profile": "ramp", "period": 5}, 0),
+        (STATION, {"faults": "kind=load, amount=2, at=10, lasts=30"}, 10),
+        (STATION, {"faults": "kind=load, amount=2, at=10"}, 10),
     ],
 )
-def test_a_change_of_load_that_is_partly_in_the_warm_up_warns(model, setting, words):
-    assert len(run_with(model, setting, words)[1]) == 1
-    assert not run_with(model, setting | {"warmup_fraction": 0}, words)[1]
+def test_the_default_warm_up_ends_before_a_change_of_load(model, setting, begin):
+    row = resolve(model, {"arrival_rate": 40, **setting}).rows
+    assert row["warmup_fraction"] * row["jobs"] <= 40 * begin
+
+
+@pytest.mark.parametrize("crowd", [{"crowd": 4000}, {"crowd": 800, "crowd_time": 15}, {"crowd": 10}])
+def test_a_crowd_in_a_chosen_warm_up_warns(crowd):
+    assert len(run_with(GRAPH, JOBS | crowd, "the crowd comes too early")[1]) == 1
+    assert not run_with(GRAPH, JOBS | crowd | {"warmup_fraction": 0}, "the crowd comes too early")[1]
 
 
 @pytest.mark.parametrize(
@@ -289,5 +312,4 @@ def test_a_change_of_load_that_is_partly_in_the_warm_up_warns(model, setting, wo
     ],
 )
 def test_a_change_of_load_that_is_measured_does_not_warn(model, setting):
-    assert not run_with(model, JOBS | setting, "measurement starts")[1]
     assert not run_with(model, JOBS | setting)[1]

@@ -43,7 +43,7 @@ def test_the_warning_knows_the_bias_of_an_empty_start(model, column, setting, re
 
 def test_rare_long_calls_need_a_long_run_at_a_lower_load():
     with pytest.warns(dl.DistlabWarning, match="starts empty"):
-        dl.run("queueing.fanout_latency", utilisation=0.9)
+        dl.run("queueing.fanout_latency", utilisation=0.9, jobs=10_000)
 
 
 def test_a_run_that_is_long_enough_has_no_warning():

@@ -303,15 +303,17 @@ def test_a_run_of_jobs_warns_if_they_are_used_up_before_or_during_a_change() -> 
         assert not dl.run(name, **regular, faults=load(5, 10, 1)).warnings
 
 
+@pytest.mark.exact_rows  # a plain call fits its lengths to the faults, or is refused
 def test_a_change_after_the_duration_or_within_the_warm_up_warns() -> None:
     limiter = "services.rate_limiter"
     (late,) = sentences(dl.run(limiter, duration=10, faults=load(2, 11)), "unreached")
     assert late.endswith("arrivals end at 10 s; raise duration")
     assert sentences(dl.run(limiter, warmup=2, faults=load(2, 0.5, 1)), "warmup")
-    assert sentences(dl.run(limiter, warmup=2, faults=load(2, 0.5)), "warmup")
+    assert not sentences(dl.run(limiter, warmup=2, faults=load(2, 0.5)), "warmup")  # its effect lasts
     assert not sentences(dl.run(limiter, warmup=2, faults=load(2, 0)), "warmup")
 
 
+@pytest.mark.exact_rows  # a plain call refuses a warm-up that hides the fault
 def test_a_warm_up_of_jobs_ends_sooner_under_a_higher_load() -> None:
     """The 500 jobs of the warm-up take 10 s, or 1 s at ten times the load."""
     setting = {"arrival_rate": 50, "service": "1ms", "jobs": 5000, "warmup_fraction": 0.1, "seed": 1}

@@ -54,7 +54,9 @@ static bool is_given(const dlab_call *call, const dlab_field *field)
     if (field == NULL) return false;
     for (size_t k = 0; k < call->row_count; k++)
         if (!dlab_field_is_default(field, row_at(call, k))) return true;
-    return call->chosen[field - call->params->fields] && !dlab_field_is_off(field, call->rows);
+    /* A stored word that is None leaves the length to the model's own parameter. */
+    const bool is_word = dlab_word_find(call->model, DLAB_WORD_STORED, field->name) != NULL;
+    return call->chosen[field - call->params->fields] && !is_word;
 }
 
 /* The parameter that counts the arrivals of a run; NULL if `duration` ends them. */
@@ -211,13 +213,15 @@ static bool is_hidden(const dlab_timed_fault *fault, dlab_measured_time measured
 static void note_fault(void *point_, const dlab_timed_fault *fault)
 {
     point *p = point_;
-    const bool is_lasting = fault->length > LASTING_RUNS * p->until;
+    const bool is_lasting = p->fields->is_length_free ? fault->length > LASTING_RUNS * p->until
+                                                      : fault->time + fault->length >= p->until;
     const bool is_setting = fault->time == 0 && (is_lasting || (fault->is_ramp && fault->length > p->from));
     const bool recurs = !is_lasting && fault->rate * (p->until - p->from) >= 1;
     if (!is_setting && !recurs) p->first_begin = fmin(p->first_begin, fault->time);
     if (fault->time >= p->until_max) p->has_distant_fault = true;
     else if (!is_setting) p->last_end = fmax(p->last_end, fault->time + (is_lasting ? 0 : fault->length));
 
+    if (fault->is_profile) return; /* the checks of the arrivals speak of it */
     if (!is_chosen(p, fault->parameter) && !is_chosen(p, fault->length_parameter)) return;
     if (!p->has_faults) p->late = *fault;
     p->has_faults = true;
@@ -269,7 +273,7 @@ static void choose_warmup(const point *p, double relaxation, window *w)
 {
     /* Chance moves the end of a warm-up of arrivals, so that ends well before the fault. */
     const double safe_begin = p->fields->is_counted ? p->first_begin / 2 : p->first_begin;
-    w->from_max = p->first_begin < p->from ? safe_begin : fmax(safe_begin, p->from);
+    w->from_max = p->first_begin <= p->from ? safe_begin : fmax(safe_begin, p->from);
     const double start_up = p->scales.start_up;
     double from = round_up(WARMUP_RELAXATIONS * relaxation);
     if (is_start_up_measured(start_up, p->from, p->until) && start_up < p->until_max / 2)
@@ -340,6 +344,17 @@ static void write_warmup(const survey *s, void *row, lengths wanted)
     write_length(s, s->fields.warmup, row, value);
 }
 
+/* Write another length into a row, unless a limit of its model forbids it. This prepares the row anew. */
+static bool lengthen(survey *s, void *row, double whole)
+{
+    const double before = dlab_field_number(s->fields.length, row);
+    dlab_error refused = { .code = DLAB_OK };
+    write_length(s, s->fields.length, row, whole);
+    if (dlab_ready_row(&s->ready, row, s->call->watch, &refused) == DLAB_OK) return true;
+    dlab_field_store(s->fields.length, row, before);
+    return false;
+}
+
 /* Convert a time of a point to the unit of its length. */
 static double in_units(const point *p, double seconds)
 {
@@ -353,7 +368,7 @@ static double in_units(const point *p, double seconds)
 static void describe_fault(dlab_appender *text, const dlab_timed_fault *fault, const char *timing)
 {
     if (fault->row >= 0) dlab_append(text, "row %d of faults", fault->row);
-    else dlab_append(text, "%s", strcmp(fault->parameter, "period") == 0 ? "the pulse" : fault->parameter);
+    else dlab_append(text, "%s", fault->is_profile ? "the pulse" : fault->parameter);
     dlab_append(text, " comes too %s: it begins at %g s", timing, fault->time);
 }
 
@@ -383,8 +398,10 @@ static void judge_chosen_lengths(survey *s, const point *p)
         dlab_append(&text, ", but the run ends at duration = %g s",
                     dlab_param_seconds(s->call->model, p->situation.params, "duration"));
     }
-    const bool hides =
-        p->hides_fault && !fields->is_warmup_free && (fields->is_counted || applies(p, "warmup"));
+    dlab_situation known = p->situation;
+    known.strict = true; /* some models ignore their warm-up in some modes */
+    const bool hides = p->hides_fault && !fields->is_warmup_free &&
+                       (fields->is_counted || applies_in(s->call->model, &known, "warmup"));
     if (hides && s->hiding++ == 0)
         describe_hidden(&s->hidden_fault, chosen_name_of(p, &p->hidden), &p->hidden, p->from);
 }
@@ -408,28 +425,33 @@ static void derive_point(survey *s, void *row)
     if (s->fields.is_length_free ? !applies(&p, s->fields.length->name) : !s->fields.is_warmup_free) return;
 
     const window w = choose_window(&p);
-    const double given_whole = in_units(&p, p.until);
-    lengths own = { in_units(&p, w.from),
-                    w.until == p.until ? given_whole : round_up(in_units(&p, w.until)) };
-    if (w.until != p.until) write_length(s, s->fields.length, row, own.whole);
-    const bool keeps_share = s->fields.is_counted && s->fields.is_warmup_free && w.until != p.until;
-    if (w.from != p.from || (keeps_share && w.from > 0)) {
+    const lengths given = { in_units(&p, p.from), in_units(&p, p.until) };
+    const double warmup_max = in_units(&p, w.from_max);
+    lengths own = { in_units(&p, w.from), w.until > p.until ? round_up(in_units(&p, w.until)) : given.whole };
+    s->is_capped |= w.is_capped;
+    if (own.whole > given.whole && !lengthen(s, row, own.whole)) {
+        own = (lengths){ fmin(own.warmup, given.warmup), given.whole };
+        s->is_capped = true;
+    }
+    const bool has_grown = own.whole > given.whole;
+    const bool has_new_share =
+        has_grown && s->fields.is_counted && s->fields.is_warmup_free && own.warmup > 0;
+    if (own.warmup != given.warmup || has_new_share) {
         write_warmup(s, row, own);
         s->has_new_warmup = true;
     }
 
-    s->has_new_whole |= w.until != p.until;
-    s->is_capped |= w.is_capped;
+    s->has_new_whole |= has_grown;
     s->longest = (lengths){ fmax(s->longest.warmup, own.warmup), fmax(s->longest.whole, own.whole) };
     s->shortest_whole = fmin(s->shortest_whole, own.whole);
-    s->warmup_max = fmin(s->warmup_max, in_units(&p, w.from_max));
-    s->steps += p.steps * own.whole / given_whole;
-    s->unit_steps += p.steps / given_whole;
-    s->costliest_unit = fmax(s->costliest_unit, p.steps / given_whole);
+    s->warmup_max = fmin(s->warmup_max, warmup_max);
+    s->steps += p.steps * own.whole / given.whole;
+    s->unit_steps += p.steps / given.whole;
+    s->costliest_unit = fmax(s->costliest_unit, p.steps / given.whole);
 }
 
 /* Give all points the same lengths, so that their counts and series compare, unless that costs too much. */
-static void share_lengths(const survey *s)
+static void share_lengths(survey *s)
 {
     const double whole = s->longest.whole, costliest = s->costliest_unit * whole;
     const bool is_affordable =
@@ -438,7 +460,7 @@ static void share_lengths(const survey *s)
     if (s->shortest_whole != whole && !(s->has_new_whole && is_affordable)) return;
     const lengths shared = { fmin(s->longest.warmup, s->warmup_max), whole };
     for (size_t k = 0; k < s->call->row_count; k++) {
-        if (s->has_new_whole) write_length(s, s->fields.length, row_at(s->call, k), whole);
+        if (s->has_new_whole && !lengthen(s, row_at(s->call, k), whole)) continue;
         if (s->has_new_warmup) write_warmup(s, row_at(s->call, k), shared);
     }
 }
@@ -519,10 +541,9 @@ int dlab_lengths_settle(const dlab_call *call, dlab_error *err)
         if (call->watch != NULL && dlab_must_stop(call->watch)) (void)dlab_fail(err, DLAB_ESTOP, "stopped");
         else settle_row(&s, row_at(call, k));
     }
+    if (err->code == DLAB_OK) share_lengths(&s);
     dlab_ready_close(&s.ready);
-    if (err->code != DLAB_OK) return err->code;
-    share_lengths(&s);
-    report(&s);
+    if (err->code == DLAB_OK) report(&s);
     return err->code;
 }
 
@@ -560,7 +581,7 @@ static void warn_if_hidden(void *search_, const dlab_timed_fault *fault)
 void dlab_warn_of_hidden_fault(const dlab_model *model, const void *params, const dlab_pool *pool,
                                dlab_warnings *to)
 {
-    hidden_search search = { model, { .params = params, .pool = pool }, to, false };
+    hidden_search search = { model, { .params = params, .pool = pool, .strict = true }, to, false };
     dlab_timed_faults_each(model, params, pool, warn_if_hidden, &search);
 }
 

@@ -99,6 +99,7 @@ static void visit_profile(const walk *w)
                                      .row = -1,
                                      .time = end - length,
                                      .length = length,
+                                     .is_profile = true,
                                      .is_ramp = profile == DLAB_PROFILE_RAMP };
     w->visit(w->arg, &fault);
 }

@@ -11,6 +11,7 @@ typedef struct dlab_timed_fault {
     double time;                  /* s */
     double length;                /* s; 0: a single event; INFINITY: it never ends */
     double rate;                  /* 1/s, at which it comes again; 0: it comes once */
+    bool is_profile;              /* a pulse or a ramp of the load */
     bool is_ramp;                 /* a gradual change of load, whose start may lie in the warm-up */
 } dlab_timed_fault;
 

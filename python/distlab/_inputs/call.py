@@ -100,6 +100,7 @@ def _make_plan(model: Model, settings: _design.Settings, check: bool, exact: boo
     plan.switched = settled.switched
     plan.given_pool = given_pool
     plan.idle = settled.idle
+    plan.derived = settled.derived
     plan.of_lengths = settled.of_lengths
     plan.maps = pool.tables_of("links")
     if check:

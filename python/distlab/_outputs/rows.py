@@ -250,7 +250,9 @@ class ManyRows(Rows):
     def _varying(self):
         """The names of the parameters that vary, even if only in one cell or in their mean."""
         names = dotted.parameters(self.model, self.varied)
-        return names + [name for name in lengths.list_varying(self.model, self.data.rows) if name not in names]
+        return names + [
+            name for name in lengths.list_varying(self.model, self.data.rows) if name not in names
+        ]
 
     @property
     def changed(self):

@@ -36,6 +36,7 @@ def unreached(call: Callable[..., Any], *args: Any, **keywords: Any) -> list[str
 
 
 @pytest.mark.parametrize("model", WITH_PLANS)
+@pytest.mark.exact_rows  # a plain call fits its lengths to the faults, or is refused
 def test_every_model_names_a_late_row_and_no_other(model: str) -> None:
     plan = f"{CRASH}, at=1ms; {CRASH}, rate=1e-12; {CRASH}, at=9e6"
     (said,) = unreached(dl.run, model, faults=plan, **NEEDS.get(model, {}))
@@ -45,7 +46,7 @@ def test_every_model_names_a_late_row_and_no_other(model: str) -> None:
 @pytest.mark.parametrize(
     ("model", "how"),
     [
-        ("clocks.logical", {}),
+        ("clocks.logical", {"events": 200}),
         ("queueing.station", {"jobs": 200}),
         ("transactions.engine", {"transaction_count": 200}),
         ("consensus.binary", {}),
@@ -94,6 +95,7 @@ def test_a_random_fault_may_miss_by_chance() -> None:
     assert not unreached(dl.run, "consensus.raft", **RAFT, loss=1, faults="kind=crash, node=leader, rate=1")
 
 
+@pytest.mark.exact_rows  # a plain call fits its lengths to the faults, or is refused
 def test_advice_is_given_only_where_it_helps() -> None:
     (raft,) = unreached(dl.run, "consensus.raft", **RAFT, faults=f"{CRASH}, at=3s; {CRASH}, at=4s")
     assert raft.endswith("begins at 3 s, but faults end at 2 s; raise duration (1 more took no part either)")
@@ -167,6 +169,7 @@ class Echo(dl.Node):
         self.reply(message, "echo_ok", echo=message["echo"])
 
 
+@pytest.mark.exact_rows  # a plain call fits its lengths to the faults, or is refused
 def test_a_cluster_of_nodes_in_python() -> None:
     cluster = dl.Cluster(nodes=[Echo], workload="echo", duration=1, faults=f"{CRASH}, at=2s")
     assert len(unreached(cluster.run)) == 1
@@ -218,9 +221,10 @@ def test_what_happened_is_told_for_each_point_with_its_first_run() -> None:
 
 def test_the_result_and_the_command_line_say_it(capsys: pytest.CaptureFixture[str]) -> None:
     with pytest.warns(dl.DistlabWarning) as said:
-        run = dl.run("transactions.engine", max_attempts=10, faults=f"{CRASH}, at=5s")
+        run = dl.run("transactions.engine", transaction_count=1000, max_attempts=10, faults=f"{CRASH}, at=5s")
     assert run.remarks == [str(said[0].message)]
-    assert cli.main(["run", "transactions.engine", "--faults", f"{CRASH}, at=5s"]) == 0
+    words = ["run", "transactions.engine", "transaction_count=1000", "--faults", f"{CRASH}, at=5s"]
+    assert cli.main(words) == 0
     assert "".join(capsys.readouterr()).count("comes too late") == 1
 
 
@@ -238,6 +242,7 @@ def test_the_result_and_the_command_line_say_it(capsys: pytest.CaptureFixture[st
         ("transactions.saga", {}, "crash_at", "{}"),
     ],
 )
+@pytest.mark.exact_rows  # a plain call fits its lengths to the faults, or is refused
 def test_other_events_with_a_time(model: str, how: dict[str, Any], name: str, value: str) -> None:
     assert not unreached(dl.run, model, **how, **{name: value.format(1)})
     (said,) = unreached(dl.run, model, **how, **{name: value.format(9000)})
@@ -302,6 +307,7 @@ def test_a_new_row_does_not_redraw_the_faults_of_a_rate(row: str) -> None:
 
 
 @pytest.mark.parametrize("call", [dl.run, dl.sweep])
+@pytest.mark.exact_rows  # a plain call fits its lengths to the faults, or is refused
 def test_a_saved_result_keeps_its_remarks(call: Callable[..., Any], tmp_path: Path) -> None:
     with pytest.warns(dl.DistlabWarning, match="comes too late") as caught:
         result = call("consensus.raft", faults=f"{CRASH}, at=20", **RAFT)

@@ -28,7 +28,7 @@ def test_a_short_run_is_the_run_with_half_of_it_as_warmup(model: str) -> None:
     short = dl.run(model, **settings)
     assert short.array.tobytes() == dl.run(model, **settings, warmup=half).array.tobytes()
     assert short.params["warmup"] == half
-    assert "warmup is shortened" in str(short)
+    assert "Assumed: warmup=" in str(short)
 
 
 @pytest.mark.parametrize("warmup", [2, 3, [0, 2]])
@@ -41,13 +41,13 @@ def test_only_the_short_points_of_a_sweep_get_another_warmup() -> None:
     sweep = dl.sweep(LIMITER, duration=[1, 3], reps=1)
     assert [sweep.replay(point).params["warmup"] for point in (0, 1)] == [0.5, 2]
     assert "warmup" not in sweep.params
-    assert "warmup is half of duration where that is at most 2 s." in str(sweep)
+    assert "Assumed: warmup=500 ms to 2 s" in str(sweep)
 
 
-def test_a_model_that_accepts_a_longer_warmup_keeps_it() -> None:
-    run = dl.run("consensus.raft", duration=0.5)
-    assert run.params["warmup"] == 1
-    assert "shortened" not in str(run)
+def test_a_protocol_that_accepts_a_longer_warmup_measures_its_short_run_too() -> None:
+    run = dl.run("consensus.raft", duration=0.8)
+    assert run.params["warmup"] == 0.4 and run.throughput > 0
+    assert dl.run("consensus.raft", duration=0.8, warmup=1).params["warmup"] == 1
 
 
 def test_counts_name_their_period_once() -> None:

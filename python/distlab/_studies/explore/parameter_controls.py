@@ -106,7 +106,8 @@ def switch_on(model: Model, given: dict[str, Any], x: str | None) -> tuple[dict[
         return given, {}
     single_values = {name for name, value in given.items() if not params.is_axis(value)}
     tables = {name: table for name, table in find_switched_tables(plan).items() if name in single_values}
-    return given | tables, plan.switches
+    lengths = {name: plan.rows[name].item() for name in plan.derived}
+    return given | tables, plan.switches | lengths
 
 
 def with_parts(model: Model, given: Mapping[str, Any], x: str | None) -> tuple[list[Field], dict[str, Any]]:

@@ -397,8 +397,10 @@ def _asserts(
 def _warn_of_unmeasured(points: Points, swept: Sweep) -> None:
     """Warn of faults outside the measured time."""
     found: dict[str, list[str]] = {}
-    for (label, point), offered in zip(points.items(), np.ravel(swept.mean("offered")), strict=True):
-        for text in service_graph.unmeasured_faults(swept.model, point, float(offered)):
+    rates = np.ravel(swept.mean("offered"))
+    for (label, point), row, offered in zip(points.items(), swept.data.rows, rates, strict=True):
+        lengths = {name: row[name].item() for name in ("jobs", "warmup_fraction")}  # they may be derived
+        for text in service_graph.unmeasured_faults(swept.model, {**point, **lengths}, float(offered)):
             found.setdefault(text, []).append(label)
     for text, labels in found.items():
         warn(Notice("study", f"{', '.join(dict.fromkeys(labels))}: {text}", ("faults",)))

@@ -286,7 +286,7 @@ def test_the_trace_shows_who_fetches():
 @pytest.mark.parametrize(
     ("params", "words"),
     [
-        ({"warmup": 20}, "shorter than duration"),
+        ({"warmup": 20, "duration": 20}, "shorter than duration"),
         ({"edges": 100, "shards": 100}, "at most 1023"),
         ({"change": -1}, "leaves none"),
         ({"replicas": 2}, "needs as many shards"),

@@ -204,7 +204,7 @@ def test_the_third_bug_orders_writes_by_chance():
         ({"write_gap": 0}, "longer write_gap"),
         ({"write_gap": 0, "sync_interval": None}, "longer write_gap"),
         ({"write_gap": 0, "commit_wait": True}, "longer write_gap"),  # no wait until the clocks are set
-        ({"warmup": 4000}, "must be below duration"),
+        ({"warmup": 4000, "duration": 3600}, "must be below duration"),
         ({"sample_interval": 1e-3, "duration": 1e6}, "the clocks would be read"),
         ({"sync_interval": 1e-3, "samples": 1000, "duration": 1e4}, "exchanges with the time server"),
     ],

@@ -245,8 +245,9 @@ def test_what_cannot_be_is_refused():
     with pytest.warns(UserWarning, match="no failure detector notices"):
         run = dl.run(MODEL, algorithm="bully", failure="none", faults=plan)
     assert run.unavailability == 55
-    with pytest.warns(UserWarning, match="failure_time, 100 s on average, is not before duration = 60 s"):
-        dl.run(MODEL, failure_time="100s")
+    with pytest.raises(ValueError, match="failure_time comes too late: .* duration = 60 s"):
+        dl.run(MODEL, failure_time="100s", duration=60)
+    assert dl.run(MODEL, failure_time="100s").unavailability > 0
     with pytest.warns(UserWarning, match="two nodes may lead at once"):
         dl.run(MODEL, algorithm="lease", drift=10_000)
     with pytest.warns(UserWarning, match="elections restart before"):

@@ -73,6 +73,7 @@ def test_the_spread_of_fsyncs_is_that_of_a_lone_write() -> None:
 
 @pytest.mark.may_warn("warmup")
 @pytest.mark.parametrize(("absence", "copies"), [("at=0.5s", 1), ("at=0.5s, lasts=0.5s", 2)])
+@pytest.mark.exact_rows  # a plain call refuses a warm-up that hides the fault
 def test_only_live_followers_use_the_leaders_card(absence: str, copies: int) -> None:
     heavy = {"clients": 30, "value_size": 100_000, "node_bandwidth": 1.25e8, "keys": 20}
     run = run_bed(faults=f"kind=crash, node=2, {absence}", warmup=2, duration=4, **heavy)

@@ -35,6 +35,7 @@ def test_every_client_can_have_a_read_pending(clients: int) -> None:
     assert run.throughput == pytest.approx(clients / (0.1 + 0.05), rel=0.04)
 
 
+@pytest.mark.exact_rows  # a plain call refuses a warm-up that hides the fault
 def test_reads_whose_index_was_lost_do_not_fill_a_follower() -> None:
     """A follower keeps a read until the leader answers. Hundreds are lost here, and it still serves."""
     lossy = "kind=degrade, node=0, amount=0.5, time=2s, duration=20s"

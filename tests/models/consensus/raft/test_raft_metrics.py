@@ -119,7 +119,7 @@ def test_a_person_may_crash_servers_only():
     draw = random.Random(1)
     for _ in range(10):
         run = dl.run(
-            "consensus.raft", nodes=3, clients=2, duration=0.4, heal_time=0,
+            "consensus.raft", nodes=3, clients=2, duration=0.4, warmup=1, heal_time=0,
             ask=lambda options: draw.randrange(len(options)), budget={"steps": 20000},
         )  # fmt: skip
         assert run.violations == 0
@@ -168,7 +168,7 @@ def test_what_belongs_to_leader_crash_is_nothing_without_it():
 
 
 def test_a_leader_that_is_to_crash_after_the_run_is_a_mistake():
-    with pytest.warns(UserWarning, match=r"leader_crash = 3 s is not before duration = 1 s"):
+    with pytest.raises(ValueError, match="leader_crash comes too late: .* duration = 1 s"):
         dl.run("consensus.raft", duration=1, warmup=0, heal_time=0, leader_crash=3)
 
 

@@ -92,7 +92,7 @@ def test_local_reads_need_no_leader() -> None:
 
 
 def test_a_failover_at_the_end_is_followed_to_its_end() -> None:
-    run = dl.run(RAFT, faults=inject("crash", at=9.99))
+    run = dl.run(RAFT, faults=inject("crash", at=9.99), duration=10)
     assert run.unavailability == pytest.approx(0.01, abs=0.003) and run.downtime_max > 0.1
 
 
@@ -158,18 +158,18 @@ def test_a_second_try_on_good_links_does_not_hide_a_bug(setting: dict[str, Any])
 
 
 @pytest.mark.parametrize("fault", [{"leader_crash": 0.7}, {"faults": "kind=crash, node=leader, at=0.7"}])
-def test_a_leader_that_fails_in_the_warm_up_warns_that_short_outages_are_left_out(fault) -> None:
+def test_the_default_warm_up_leaves_out_no_short_outage(fault) -> None:
     setting = {"election_spread": 0.45, "clients": 0, "duration": 3, "reps": 40, **fault}
-    with pytest.warns(dl.DistlabWarning, match="too early: it begins at 0.7 s, but .* warmup = 1 s"):
-        cut = dl.sweep(RAFT, **setting)
-    assert cut.mean("downtime_mean") > 0.3 > dl.sweep(RAFT, **setting, warmup=0).mean("downtime_mean")
+    with warnings.catch_warnings(action="ignore"):
+        cut = dl.sweep(RAFT, **setting, warmup=1)
+    assert cut.mean("downtime_mean") > 0.3 > dl.sweep(RAFT, **setting).mean("downtime_mean")
 
 
 def test_a_numbered_server_that_fails_in_the_warm_up_warns_if_that_biases_the_downtime() -> None:
     setting = {"election_spread": 0.45, "clients": 0, "duration": 3, "reps": 100, "seed": 1}
     setting["faults"] = "kind=crash, node=0, at=0.7"
     with pytest.warns(dl.DistlabWarning, match="the leader failed at 0.7 s.* outlast warmup = 1 s"):
-        cut = dl.sweep(RAFT, **setting)
+        cut = dl.sweep(RAFT, **setting, warmup=1)
     assert cut.mean("downtime_mean") > dl.sweep(RAFT, **setting, warmup=0).mean("downtime_mean")
     with warnings.catch_warnings(action="error"):
         dl.sweep(RAFT, **setting, warmup=2.5)

@@ -11,7 +11,9 @@ RAFT = "consensus.raft"
 @pytest.mark.parametrize("at", [0, 0.0015, 0.01])
 def test_a_log_from_before_the_run_survives_a_crash_at_its_start(at: float) -> None:
     crash = dl.faults(dl.fault("crash", node=4, at=at, lasts=0.1))
-    assert dl.run(RAFT, divergence=50, faults=crash, duration=2, heal_time=0).divergent_entries == 50
+    assert (
+        dl.run(RAFT, divergence=50, faults=crash, duration=2, warmup=0, heal_time=0).divergent_entries == 50
+    )
 
 
 def test_a_server_with_a_gap_in_its_log_stays_out() -> None:

@@ -222,12 +222,13 @@ def test_a_design_need_only_fit_the_beds_machines():
     ("changes", "key"),
     [
         ({"model": f"{RAFT}(heartbeat_interval=1)"}, ("setting", "model.heartbeat_interval")),
-        ({"faults": "kind=crash, node=0, at=0.5"}, ("warmup", "faults")),
+        ({"faults": "kind=crash, node=0, at=0.5, lasts=0.1"}, ("warmup", "faults")),
         ({"faults": "kind=crash, node=0, at=50"}, ("unreached", "faults")),
         ({"faults": "kind=crash, node=0, at=4", "delay": "20ms"}, ("event", "duration")),
         ({"delay": "0.6s"}, ("setting", "timeout")),
     ],
 )
+@pytest.mark.exact_rows  # a plain call fits its lengths to the faults, or is refused
 def test_warnings(changes, key):
     assert key in warned(run(**changes))
 

@@ -89,6 +89,7 @@ def test_success_without_a_quorum_for_half_of_the_time(down):
     assert run(faults=crash(down, at=2))["success_ratio"] == pytest.approx(0.5, abs=0.03)
 
 
+@pytest.mark.exact_rows  # a plain call refuses a warm-up that hides the fault
 def test_clients_go_to_the_next_site_and_come_back():
     """Without the near machine, a request takes 20 ms to the middle one, and 60 ms from there."""
     settings = {"links": f"{MAP}; clients=near", "warmup": 3, "duration": 4, "arrival_rate": 200, **FREE}
@@ -158,6 +159,7 @@ def test_availability_of_a_quorum_system(text, read_fraction, column):
     assert availability == pytest.approx(computed[column], rel=1e-9)
 
 
+@pytest.mark.exact_rows  # a plain call refuses a warm-up that hides the fault
 def test_it_recovers_from_overload():
     faults = dl.fault("slow", node="each", at=0.5, lasts=3, amount=100)
     assert run(faults=faults, warmup=6, duration=7)["success_ratio"] == 1

@@ -102,6 +102,7 @@ def test_a_failover_under_load_loses_nothing_whatever_the_pool() -> None:
 
 @pytest.mark.filterwarnings("ignore::distlab.DistlabWarning")
 @pytest.mark.parametrize("fault", ["slow, amount=20", "disk_slow, amount=1000"])
+@pytest.mark.exact_rows  # a plain call refuses a warm-up that hides the fault
 def test_it_recovers_from_an_overload(fault: str) -> None:
     run = run_bed(
         arrival_rate=2000, faults=f"kind={fault}, node=each, at=0.5s, lasts=3s", warmup=6, duration=7

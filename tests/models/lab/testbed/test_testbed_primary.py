@@ -221,6 +221,7 @@ def test_overload_ends_normally(limit):
     assert (run.lost, run.violations) == (0, 0)
 
 
+@pytest.mark.exact_rows  # a plain call refuses a warm-up that hides the fault
 def test_it_recovers_from_a_long_outage():
     followers_down = dl.faults(*[dl.fault("crash", node=node, at=1, lasts=12) for node in (1, 2)])
     machines = {"processing": "50us", "node_bandwidth": 1e8, "fsync": "1ms"}

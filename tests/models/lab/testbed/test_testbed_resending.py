@@ -20,6 +20,7 @@ def run(design, **settings):
 @pytest.mark.parametrize("design", [*DESIGNS, "etcd"])
 @pytest.mark.parametrize("read_fraction", [0, 0.9])
 @pytest.mark.parametrize(("driver", "load"), [("ideal", 0.8), ("keepalive", 0.6)])
+@pytest.mark.exact_rows  # a plain call refuses a warm-up that hides the fault
 def test_a_store_recovers_from_an_outage(design, read_fraction, driver, load):
     """The requests of one timeout are 0.8 s of work, which the spare 20 % clear in 4 s.
 

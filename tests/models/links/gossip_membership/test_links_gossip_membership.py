@@ -229,7 +229,7 @@ def test_one_run_of_ten_thousand_nodes_is_ordinary():
         ({"loss": 1}, "no rumour spreads"),
         ({"nodes": 1_000_000}, "use simulate = rumour"),
         ({"probe_timeout": "2s"}, "probe_timeout = 2 s must be at most"),
-        ({"warmup": 60}, "warmup"),
+        ({"warmup": 60, "duration": 60}, "warmup"),
         ({"nodes": 4, "crashes": 4}, "crashes"),
         ({"mode": "lpbcast", "timing": "random"}, "works in rounds"),
         ({"mode": "lpbcast", "stop": "counter"}, "stop = counter does not apply"),

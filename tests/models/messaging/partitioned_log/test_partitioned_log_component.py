@@ -180,6 +180,7 @@ def test_retention_loses_writes_and_compaction_replaces_them():
     assert run["effects_lost"] == run["effects_pending"] == 0
 
 
+@pytest.mark.exact_rows  # a plain call refuses a warm-up that hides the fault
 def test_the_warm_up_is_not_measured():
     early = {"faults": "kind=pause, node=log.0, at=0.1s, lasts=1s"}
     _, calm = system()

@@ -327,7 +327,7 @@ def test_tables_agree_with_the_metrics_and_change_nothing() -> None:
 @pytest.mark.parametrize(
     ("params", "words"),
     [
-        ({"warmup": 30}, "less than duration"),
+        ({"warmup": 30, "duration": 30}, "less than duration"),
         ({"mode": "pubsub", "subscriptions": 101}, "at most 1000"),
         ({"mode": "rpc", "sessions": 3}, "sessions needs a broker"),
         ({"mode": "rpc", "ack": "before"}, "ack=before needs a broker"),

@@ -108,7 +108,7 @@ def test_the_closed_form_follows_the_rate_behind_the_filter():
 
 
 @pytest.mark.parametrize("more", [{}, {"window_kind": "session", "zipf": 1.2}, {"operation": "table_join"}])
-@pytest.mark.may_warn("setting: duration")
+@pytest.mark.may_warn("unsettled: duration")
 @pytest.mark.exact_rows
 def test_counting_the_keys_groups_the_events_as_sorting_them_does(more):
     """Keys are counted only with a repartition, which changes nothing else if there is one partition."""

@@ -182,7 +182,7 @@ def test_without_a_stall_both_measures_agree():
         ({"load": "skipping"}, "use method=simulation"),
         ({"method": "exact", "pause": "1s"}, "use method=simulation"),
         ({"discipline": "fifo", "service": "10ms"}, "use ps, or method=simulation"),
-        ({"method": "simulation", "warmup": 60}, "leaves nothing"),
+        ({"method": "simulation", "warmup": 60, "duration": 60}, "leaves nothing"),
         (
             {"stations": ONE, "routes": dl.table({"origin": [0], "target": [0]})},
             "never finished",

@@ -24,6 +24,7 @@ def test_readers_leave_a_silent_follower_after_their_timeout():
     assert 1 - run.success_ratio == pytest.approx(0.5 / 5 / 3 / 2, rel=0.4)
 
 
+@pytest.mark.exact_rows  # a plain call refuses a warm-up that hides the fault
 def test_readers_return_to_a_follower():
     run = dl.run(MODEL, **LIGHT | {"warmup": 3}, faults=dl.fault("crash", node=1, at=0.5, lasts=1))
     assert run.leader_reads == pytest.approx(1 / 3, abs=0.06)

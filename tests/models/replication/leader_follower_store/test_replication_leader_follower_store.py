@@ -112,6 +112,7 @@ def test_applications_beside_the_old_leader_stay_with_it() -> None:
     assert runs.mean("lost") == pytest.approx(1000 / 3 * 30, rel=0.05)
 
 
+@pytest.mark.exact_rows  # a plain call refuses a warm-up that hides the fault
 def test_a_leader_that_lost_its_disk_empties_its_followers() -> None:
     """It begins again with nothing, and followers take its new log in place of theirs."""
     wiped = dl.faults(dl.fault("crash", node=0, at="5s", lasts="2s", disk="lost"))

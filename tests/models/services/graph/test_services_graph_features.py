@@ -265,6 +265,7 @@ def test_the_autoscaler_follows_the_formula_of_kubernetes() -> None:
 
 
 @pytest.mark.may_warn("warmup")
+@pytest.mark.exact_rows  # a plain call refuses a warm-up that hides the fault
 def test_a_crash_of_the_caller_does_not_leave_its_breaker_half_open() -> None:
     plan = "kind=crash, node=1, time=0, duration=0.5; kind=crash, node=0, time=1.5, duration=0.1"
     callee = ", service=1s, breaker=calls, breaker_window=5, breaker_wait=1"

@@ -298,12 +298,13 @@ def test_settings_without_effect_are_refused(params: dict[str, Any], text: str) 
         ({"slow_servers": 1}, "4.5 times the work"),
         ({"slow_servers": 1, "balancer": "maglev"}, "4.5 times the work"),
         ({"balancer": "pick_first"}, "18 times the work"),
-        ({"offered_load": 0.99}, "raise warmup"),
+        ({"offered_load": 0.99, "duration": 20}, "raise warmup"),
         ({"rollout_at": 30}, "rollout_at has no effect"),
         ({"added_servers": 1, "added_at": 30}, "before added_at"),
         ({"dependency_outage": 5, "dependency_fails_at": 30}, "before dependency_fails_at"),
     ],
 )
+@pytest.mark.exact_rows  # a plain call fits its lengths to the events
 def test_misleading_runs_are_warned_of(params: dict[str, Any], text: str) -> None:
     with pytest.warns(dl.DistlabWarning, match=text):
         run(params)

@@ -77,7 +77,7 @@ def test_the_envelope_holds_between_losses_of_counts(coordination: str, limiter:
     plan = "kind=crash, target=each, rate=0.3, duration=50ms;"
     plan += "kind=isolate, target=random, rate=1, duration=1s"
     assert run(faults=plan, **how).array.tobytes() != run(**how).array.tobytes()
-    assert run(faults="kind=crash, node=0, time=99s", **how).admitted == run(**how).admitted
+    assert run(faults="kind=crash, node=0, time=99s, by_hand=true", **how).admitted == run(**how).admitted
 
 
 def test_plans_that_do_not_fit_are_refused() -> None:

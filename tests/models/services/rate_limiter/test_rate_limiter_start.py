@@ -35,7 +35,8 @@ def test_the_named_warm_up_gives_the_rate_of_the_long_run(how: dict[str, Any]) -
     has_window = how.get("limiter") in {"fixed_window", "sliding_window", "sliding_log"}
     words = "rate_window, so admitted is probably higher" if has_window else "bucket starts full.* is higher"
     with pytest.warns(dl.DistlabWarning, match=words) as caught:
-        assert admitted(**how) > 1.02 * steady
+        assert admitted(**how, warmup=2, duration=10) > 1.02 * steady
+    assert admitted(**how, reps=20) == pytest.approx(steady, rel=0.03)
     warmup, duration = map(float, re.findall(r"to (\d+) s", str(caught[0].message)))
     assert admitted(**how, warmup=warmup, duration=duration) == pytest.approx(steady, rel=0.03)
 
@@ -63,4 +64,4 @@ def test_a_graph_warns_until_its_limiter_keeps_the_rate(how: dict[str, Any]) -> 
 
 def test_a_quota_of_many_millions_warns() -> None:
     with pytest.warns(dl.DistlabWarning, match="admitted is probably higher"):
-        admitted(limiter="sliding_window", rate_window=86400, rate_limit=200, arrival_rate=400, reps=2)
+        admitted(limiter="sliding_window", rate_window="1d", rate_limit=200, arrival_rate=400, duration=10)
