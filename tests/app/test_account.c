@@ -141,7 +141,7 @@ static void a_fault_time_must_be_a_parameter_in_seconds(void **state)
     wrong.fault_times = DLAB_FAULT_TIMES({ .time = "rows" });
     dlab_error err = { .code = DLAB_OK };
     assert_int_equal(dlab_model_check(&wrong, &err), DLAB_EINVAL);
-    assert_non_null(strstr(err.text, "fault_times expects a parameter that is a double, got 'rows'"));
+    assert_non_null(strstr(err.text, "a parameter that is a double or a distribution, got 'rows'"));
 }
 
 int main(void)

@@ -99,7 +99,7 @@ def test_a_fast_point_does_not_pay_for_a_slow_one() -> None:
 
 
 def test_the_base_of_a_what_if_runs_as_long_as_its_change() -> None:
-    study = dl.whatif(RAFT, {"late": {"faults": LATE_CRASH}}, reps=2)
+    study = dl.whatif({"model": RAFT}, {"late": {"faults": LATE_CRASH}}, reps=2)
     assert study.sweep.params["duration"] == 35
 
 

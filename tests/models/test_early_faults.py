@@ -88,7 +88,7 @@ EPISODES = [
     (BALANCER, "dependency_fails_at", {"dependency_outage": 1}, "unavailability"),
     (BALANCER, "added_at", {"added_servers": 2, "startup_time": 1}, "unavailability"),
     (BALANCER, "rollout_at", {"startup_time": 0.2, "warmup": 30, "duration": 40}, "unavailability"),
-    (REGIONS, "outage_start", {"outage": 1}, "latency_max"),
+    (REGIONS, "outage_start", {"outage": 1}, "latency_mean"),
     (TIER, "change_at", {"change": 1, "shards": 2}, "peak_origin_rate"),
     (
         "sharding.partitioned_store",

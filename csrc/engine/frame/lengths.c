@@ -5,14 +5,13 @@
 
 #include "engine/containers/text.h"
 #include "engine/frame/condition.h"
+#include "engine/frame/length_warnings.h"
 #include "engine/frame/load_changes.h"
 #include "engine/frame/load_model.h"
 #include "engine/frame/overload.h"
 #include "engine/frame/timed_faults.h"
 #include "engine/frame/warning.h"
 
-/* A start-up may fill this share of the measured time. */
-static const double START_UP_SHARE = 0.05;
 /* A run that is too short for a queue gets so many relaxation times to warm up, and so many to measure. */
 static const double WARMUP_RELAXATIONS = 5, MEASURED_RELAXATIONS = 200;
 /* A run that would measure fewer arrivals than the first number measures the second. */
@@ -120,16 +119,9 @@ typedef struct point {
     dlab_timed_fault late, hidden; /* the first that the run does not reach, and that the warm-up hides */
 } point;
 
-static bool applies_in(const dlab_model *model, const dlab_situation *situation, const char *name)
-{
-    dlab_condition condition;
-    return dlab_condition_open(&condition, model, name, NULL) == DLAB_OK &&
-           dlab_condition_holds(&condition, 0, situation);
-}
-
 static bool applies(const point *p, const char *name)
 {
-    return applies_in(p->call->model, &p->situation, name);
+    return dlab_parameter_applies(p->call->model, &p->situation, name);
 }
 
 /* The sum of the arrival rates that the descriptor names for changes of load; 0 if none applies. */
@@ -199,17 +191,6 @@ static bool is_late(const point *p, const dlab_timed_fault *fault)
     return fault->time >= p->until + (fault->row < 0 ? dlab_param_seconds(model, row, "heal_time") : 0);
 }
 
-/* Is all of this fault surely over when the warm-up ends? One that fills the warm-up prepares a state, such
- * as a backlog, and a crowd of requests can outnumber those of the warm-up. */
-static bool is_hidden(const dlab_timed_fault *fault, dlab_measured_time measured, bool is_counted)
-{
-    const double end = fault->time + fault->length;
-    const bool recurs = fault->rate * (measured.until - measured.from) >= 1;
-    if (recurs || fault->is_ramp || (fault->time == 0 && end == measured.from)) return false;
-    if (is_counted) return fault->length > 0 && end < 0.9 * measured.from;
-    return fault->time < measured.from && end <= measured.from;
-}
-
 static void note_fault(void *point_, const dlab_timed_fault *fault)
 {
     point *p = point_;
@@ -227,7 +208,7 @@ static void note_fault(void *point_, const dlab_timed_fault *fault)
     p->has_faults = true;
     p->reaches_fault |= !is_late(p, fault);
     const dlab_measured_time measured = { .from = p->from, .until = p->until };
-    if (p->hides_fault || !is_hidden(fault, measured, p->fields->is_counted)) return;
+    if (p->hides_fault || !dlab_is_fault_hidden(fault, measured, p->fields->is_counted)) return;
     p->hides_fault = true;
     p->hidden = *fault;
 }
@@ -243,11 +224,6 @@ static double round_up(double x)
     }
     while (x * scale < 10) scale *= 10;
     return ceil(x * scale - 1e-9) / scale;
-}
-
-static bool is_start_up_measured(double start_up, double from, double until)
-{
-    return start_up - from > START_UP_SHARE * (until - from);
 }
 
 /* The relaxation time of the slowest queue if the run is too short for it; otherwise 0. */
@@ -276,7 +252,7 @@ static void choose_warmup(const point *p, double relaxation, window *w)
     w->from_max = p->first_begin <= p->from ? safe_begin : fmax(safe_begin, p->from);
     const double start_up = p->scales.start_up;
     double from = round_up(WARMUP_RELAXATIONS * relaxation);
-    if (is_start_up_measured(start_up, p->from, p->until) && start_up < p->until_max / 2)
+    if (dlab_is_start_up_measured(start_up, p->from, p->until) && start_up < p->until_max / 2)
         from = fmax(from, round_up(2 * start_up));
     w->from = fmin(fmax(p->from, fmin(from, p->until_max / 2)), w->from_max);
 }
@@ -365,28 +341,13 @@ static double in_units(const point *p, double seconds)
             dlab_load_unchanged_time(plan, p->situation.pool, p->until));
 }
 
-static void describe_fault(dlab_appender *text, const dlab_timed_fault *fault, const char *timing)
-{
-    if (fault->row >= 0) dlab_append(text, "row %d of faults", fault->row);
-    else dlab_append(text, "%s", fault->is_profile ? "the pulse" : fault->parameter);
-    dlab_append(text, " comes too %s: it begins at %g s", timing, fault->time);
-}
-
-static void describe_hidden(dlab_warning *warning, const char *subject, const dlab_timed_fault *fault,
-                            double from)
-{
-    dlab_appender text = dlab_warning_begin(warning, DLAB_WARNING_WARMUP, subject);
-    describe_fault(&text, fault, "early");
-    dlab_append(&text, ", and is over when the warm-up ends at %.4g s", from);
-}
-
 static const char *chosen_name_of(const point *p, const dlab_timed_fault *fault)
 {
     return is_chosen(p, fault->parameter) ? fault->parameter : fault->length_parameter;
 }
 
 /* Count a point whose chosen lengths leave its faults unmeasured. */
-static void judge_chosen_lengths(survey *s, const point *p)
+static void check_chosen_lengths(survey *s, const point *p)
 {
     const length_fields *fields = &s->fields;
     if (!p->has_faults) return;
@@ -394,16 +355,16 @@ static void judge_chosen_lengths(survey *s, const point *p)
     if (!fields->is_length_free && !p->reaches_fault && s->late++ == 0) {
         const char *subject = chosen_name_of(p, &p->late);
         dlab_appender text = dlab_warning_begin(&s->late_fault, DLAB_WARNING_UNREACHED, subject);
-        describe_fault(&text, &p->late, "late");
+        dlab_describe_timed_fault(&text, &p->late, "late");
         dlab_append(&text, ", but the run ends at duration = %g s",
                     dlab_param_seconds(s->call->model, p->situation.params, "duration"));
     }
     dlab_situation known = p->situation;
     known.strict = true; /* some models ignore their warm-up in some modes */
     const bool hides = p->hides_fault && !fields->is_warmup_free &&
-                       (fields->is_counted || applies_in(s->call->model, &known, "warmup"));
+                       (fields->is_counted || dlab_parameter_applies(s->call->model, &known, "warmup"));
     if (hides && s->hiding++ == 0)
-        describe_hidden(&s->hidden_fault, chosen_name_of(p, &p->hidden), &p->hidden, p->from);
+        dlab_describe_hidden_fault(&s->hidden_fault, chosen_name_of(p, &p->hidden), &p->hidden, p->from);
 }
 
 /* Write the lengths that the prepared row needs into its row. */
@@ -421,7 +382,7 @@ static void derive_point(survey *s, void *row)
         p.steps = fmax(1, dlab_steps_with_load(model, s->ready.row, &s->ready.pool));
     p.until_max = p.until * (s->fields.is_length_free ? fmax(1, STEPS_MAX / p.steps) : 1);
     dlab_timed_faults_each(model, s->ready.row, &s->ready.pool, note_fault, &p);
-    judge_chosen_lengths(s, &p);
+    check_chosen_lengths(s, &p);
     if (s->fields.is_length_free ? !applies(&p, s->fields.length->name) : !s->fields.is_warmup_free) return;
 
     const window w = choose_window(&p);
@@ -545,63 +506,4 @@ int dlab_lengths_settle(const dlab_call *call, dlab_error *err)
     dlab_ready_close(&s.ready);
     if (err->code == DLAB_OK) report(&s);
     return err->code;
-}
-
-/* --- Warnings of chosen lengths that were not refused, as at some points of a sweep */
-
-typedef struct hidden_search {
-    const dlab_model *model;
-    dlab_situation situation;
-    dlab_warnings *to;
-    bool has_warned; /* once is enough, because a plan can have thousands of rows */
-} hidden_search;
-
-static void warn_if_hidden(void *search_, const dlab_timed_fault *fault)
-{
-    hidden_search *search = search_;
-    const dlab_model *model = search->model;
-    const void *row = search->situation.params;
-    const dlab_pool *pool = search->situation.pool;
-    if (search->has_warned) return;
-    dlab_measured_time measured = { dlab_param_seconds(model, row, "warmup"),
-                                    dlab_param_seconds(model, row, "duration"), "warmup" };
-    if (model->measured != NULL) {
-        measured = model->measured(row, pool);
-        measured.from = dlab_load_time_of(dlab_plan_of(model, row, pool), pool, measured.from);
-    }
-    if (measured.until == 0) measured.until = INFINITY; /* the model chooses */
-    if (!(measured.from < measured.until) || !is_hidden(fault, measured, model->measured != NULL)) return;
-    if (!applies_in(model, &search->situation, measured.parameter)) return;
-    dlab_warning warning;
-    describe_hidden(&warning, fault->parameter, fault, measured.from);
-    search->to->take(search->to->arg, &warning);
-    search->has_warned = true;
-}
-
-void dlab_warn_of_hidden_fault(const dlab_model *model, const void *params, const dlab_pool *pool,
-                               dlab_warnings *to)
-{
-    hidden_search search = { model, { .params = params, .pool = pool, .strict = true }, to, false };
-    dlab_timed_faults_each(model, params, pool, warn_if_hidden, &search);
-}
-
-void dlab_warn_of_short_run(const dlab_model *model, const void *params, const dlab_pool *pool,
-                            dlab_warnings *to)
-{
-    if (model->time_scales == NULL || model->measured != NULL) return;
-    const dlab_time_scales scales = model->time_scales(params, pool);
-    const double warmup = dlab_param_seconds(model, params, "warmup");
-    const double duration = dlab_param_seconds(model, params, "duration");
-    if (warmup >= duration) return;
-    /* A run without a warm-up is meant to show its start. */
-    if (warmup > 0 && is_start_up_measured(scales.start_up, warmup, duration))
-        dlab_warn_about(to, DLAB_WARNING_UNSETTLED, "warmup",
-                        "the start-up takes about %.3g s and outlasts warmup = %g s, so the results include "
-                        "it: raise warmup and duration",
-                        scales.start_up, warmup);
-    if (isfinite(scales.cycle) && scales.cycle > duration)
-        dlab_warn_about(to, DLAB_WARNING_UNSETTLED, "duration",
-                        "a cycle of the slowest timer takes about %.4g s, but the run ends at %g s, so the "
-                        "results describe only the time before: raise duration",
-                        scales.cycle, duration);
 }

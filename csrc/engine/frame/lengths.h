@@ -14,12 +14,4 @@ int dlab_lengths_settle(const dlab_call *call, dlab_error *err);
  * serves the rows that come from no call, such as those of dlab_sweep. */
 bool dlab_halve_default_warmup(const dlab_layout *params, void *row);
 
-/* Warn if the warm-up of a prepared row hides a whole fault. */
-void dlab_warn_of_hidden_fault(const dlab_model *model, const void *params, const dlab_pool *pool,
-                               dlab_warnings *to);
-
-/* Warn if its lengths are short against its model's start-up or slowest timer. */
-void dlab_warn_of_short_run(const dlab_model *model, const void *params, const dlab_pool *pool,
-                            dlab_warnings *to);
-
 #endif

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "engine/frame/lengths.h"
+#include "engine/frame/length_warnings.h"
 #include "engine/frame/frame.h"
 #include "engine/frame/guarantees.h"
 #include "engine/frame/mechanisms.h"

@@ -127,8 +127,7 @@ typedef struct dlab_time_scales {
     double relaxation;   /* for how long a queue remembers its length */
     double cycle;        /* of the slowest timer whose effect the metrics describe */
     double recovery;     /* from the end of a fault, or the start of a lasting one, until work is as usual */
-    double arrival_rate; /* 1/s */
-    const char *count;   /* the parameter that counts those arrivals, if it sets the length of a run */
+    double arrival_rate; /* 1/s; 0: the sum of `load.rates`. It tells how long a count in `load.length` takes */
 } dlab_time_scales;
 
 /* The part of a run that is measured, in seconds, and the parameter that sets its beginning. */

@@ -47,7 +47,7 @@ class Diagnosis:
             self._unused.warn_of_idle()
         if not plan.is_exact and (idle_parts := _refuse_idle_parts(plan, of_model)):
             self._unused.named.update(idle_parts)
-        _judge_lengths(plan)
+        _check_lengths(plan)
         _warn_in_groups(of_model)
         if "burst_share" in model.fields and not LOAD_SHAPES.isdisjoint(plan.chosen):
             from distlab._diagnostics.arrivals import warn_of_arrivals
@@ -158,7 +158,7 @@ def refuse_idle(plan: Plan) -> None:
     _refuse_idle_parts(plan, of_rows(plan.model, plan.rows.reshape(-1), plan.pool, mask=True))
 
 
-def _judge_lengths(plan: Plan) -> None:
+def _check_lengths(plan: Plan) -> None:
     """Refuse chosen lengths that leave the user's faults unmeasured, and warn of a default at its cap.
 
     Where such a call is not refused, the model's own warnings name the fault.

@@ -204,7 +204,10 @@ def test_a_mistake_has_its_line(write, more, text):
         ("workers = 9\n[variants.x]\nworkers = 2", "every service sets its own"),
         ('timeout = "200"', "means 200 seconds"),
         ('[variants.x]\nfaults = "kind=crash, service=web, time=1h"', "x: .* after the last request"),
-        ('[variants.x]\nfaults = [{kind="crash", node=0, time=0.01, duration=0.1}]', "unmeasured warm-up"),
+        (
+            '[variants.x]\nwarmup_fraction = 0.1\nfaults = [{kind="crash", node=0, time=0.01, duration=0.1}]',
+            "unmeasured warm-up",
+        ),
     ],
 )
 @pytest.mark.may_warn("flat_axis", "unreached", "warmup")
