@@ -127,7 +127,7 @@ typedef struct dlab_time_scales {
     double relaxation;   /* for how long a queue remembers its length */
     double cycle;        /* of the slowest timer whose effect the metrics describe */
     double recovery;     /* from the end of a fault, or the start of a lasting one, until work is as usual */
-    double arrival_rate; /* 1/s; 0: the sum of `load.rates`. It tells how long a count in `load.length` takes */
+    double arrival_rate; /* 1/s, of what `load.length` counts; 0: the sum of `load.rates` */
 } dlab_time_scales;
 
 /* The part of a run that is measured, in seconds, and the parameter that sets its beginning. */
