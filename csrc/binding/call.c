@@ -17,7 +17,7 @@ static int read_chosen(const dlab_py_model_info *info, PyObject *names, bool *ch
     return 0;
 }
 
-/* The idle settings of a call. They are collected without the GIL. */
+/* The idle settings of a call, or what the frame says of its lengths. They are collected without the GIL. */
 typedef struct idle_list {
     DLAB_TYPED_ROWS(dlab_warning) warnings;
     dlab_memory memory;
@@ -74,15 +74,17 @@ PyObject *dlab_py_settle_call(PyObject *module, PyObject *args)
     dlab_py_state *state = dlab_py_state_of(module);
     const char *model;
     PyObject *params, *tables, *names;
-    int is_exact;
-    if (!PyArg_ParseTuple(args, "sOOO!p:settle_call", &model, &params, &tables, &PyTuple_Type, &names,
-                          &is_exact))
+    int is_exact, with_lengths;
+    if (!PyArg_ParseTuple(args, "sOOO!pp:settle_call", &model, &params, &tables, &PyTuple_Type, &names,
+                          &is_exact, &with_lengths))
         return NULL;
     const dlab_py_model_info *info = dlab_py_model_info_of(state, model);
     bool chosen[DLAB_FIELDS_MAX] = { false }, switched[DLAB_FIELDS_MAX] = { false };
+    bool derived[DLAB_FIELDS_MAX] = { false };
+    const char *capped = NULL;
     if (info == NULL || read_chosen(info, names, chosen) < 0) return NULL;
 
-    /* Most calls are settled without a look at their rows, so these are not searched for stray padding. */
+    /* No run gets these rows yet, so they are not searched for stray padding. */
     PyArrayObject *rows = dlab_py_structs(params, info->params_dtype, "params");
     if (rows == NULL) return NULL;
     PyObject *result = NULL;
@@ -96,11 +98,14 @@ PyObject *dlab_py_settle_call(PyObject *module, PyObject *args)
                                  .pool = pool.pool,
                                  .chosen = chosen,
                                  .catalogue = dlab_catalogue_with(pool.models),
-                                 .switched = is_exact ? NULL : switched };
+                                 .switched = is_exact ? NULL : switched,
+                                 .keeps_lengths = is_exact || !with_lengths,
+                                 .derived = with_lengths ? derived : NULL,
+                                 .capped = &capped };
         idle_list idle = { .err.code = DLAB_OK };
         if (settle_without_gil(state, call, &idle) == 0)
-            result = Py_BuildValue("(OONN)", rows, pool.held, list_switched(&info->params, switched),
-                                   list_idle(&idle));
+            result = Py_BuildValue("(OONNNz)", rows, pool.held, list_switched(&info->params, switched),
+                                   list_idle(&idle), list_switched(&info->params, derived), capped);
         dlab_rows_free(&idle.warnings, &idle.memory);
         dlab_py_pool_close(&pool);
     }

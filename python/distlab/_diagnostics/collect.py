@@ -44,6 +44,12 @@ class Diagnosis:
             self._idle_settings.refuse(of_model)
         elif plan.idle:
             self._idle_settings.warn()
+        if plan.capped:
+            sentence = (
+                f"the default of {plan.capped} has reached its cap, and is too short for the faults or "
+                f"timers of this call: give {plan.capped}"
+            )
+            warn(notices.Notice("unsettled", sentence, (plan.capped,), source=model.name))
         _warn_in_groups(of_model)
         if "burst_share" in model.fields and not LOAD_SHAPES.isdisjoint(plan.chosen):
             from distlab._diagnostics.arrivals import warn_of_arrivals

@@ -214,7 +214,10 @@ def test_what_is_ambiguous_or_has_no_effect_is_refused(write, more, text):
     ("more", "text"),
     [
         ('[variants.x]\nfaults = "kind=crash, service=web, time=1h"', r"comes too late.*\(at point 1\)"),
-        ('[variants.x]\nfaults = [{kind="crash", node=0, time=0.01, duration=0.1}]', "comes too early"),
+        (
+            '[variants.x]\nwarmup_fraction = 0.1\nfaults = [{kind="crash", node=0, time=0.01, duration=0.1}]',
+            "comes too early",
+        ),
     ],
 )
 @pytest.mark.may_warn("flat_axis", "unreached", "warmup")

@@ -240,8 +240,9 @@ def test_what_cannot_be_is_refused():
         dl.run(MODEL, nodes=513)
     with pytest.raises(ValueError, match="lease_margin = 0.75 leaves the holder 2.5 s of ttl = 10 s"):
         dl.run(MODEL, algorithm="lease", lease_margin=0.75)
-    with pytest.warns(UserWarning, match="failure_time, 100 s on average, is not before duration = 60 s"):
-        dl.run(MODEL, failure_time="100s")
+    with pytest.warns(UserWarning, match="failure_time.* duration = 60 s"):
+        dl.run(MODEL, failure_time="100s", duration=60)
+    assert dl.run(MODEL, failure_time="100s").unavailability > 0
     with pytest.warns(UserWarning, match="two nodes may lead at once"):
         dl.run(MODEL, algorithm="lease", drift=10_000)
     with pytest.warns(UserWarning, match="elections restart before"):
