@@ -27,7 +27,6 @@ def fault(kind):
 
 
 CASES = [
-    (STORE, QUICK | fault("isolate"), "lost", "duration", 3.5, 8),
     (STORE, QUICK | fault("isolate") | {"ack": "any"}, "unavailability", "duration", 3.5, 8),
     *[(STORE, QUICK | fault(kind), "unavailability", "duration", 3.5, 8) for kind in ("pause", "crash")],
     *[(RAFT, fault(kind), "unavailability", "duration", 3.05, 5) for kind in ("pause", "crash", "isolate")],

@@ -29,11 +29,6 @@ CASES = {
         {"events": 20, "sink_time": "60s", "drain_limit": "100s"}, "drain_limit", "1h", "sink_latency"
     ),
     "transactions.saga": Case(SLOW_STEPS, "drain_limit", "100d", "latency"),
-    "replication.multi_leader_store": Case({"delay": "40s", "write_rate": 5}, "heal_time", "300s", "lag"),
-    "replication.causal_store": Case(
-        {"delay": "exponential(20s)", "arrival_rate": 5}, "heal_time", "600s", "visibility"
-    ),
-    "consensus.lease_lock": Case({"hold": "100s", "duration": "300s"}, "duration", "3h", "wait"),
 }
 
 # These models finish their work after the last arrival, however long that takes.

@@ -85,6 +85,7 @@ def window_starts(rows: np.ndarray) -> Arrivals:
 
 RATE, TIMED, COUNTED = {"arrival_rate": 100}, {"duration": 20}, {"arrival_rate": 100, "jobs": JOBS}
 SECONDS = {"interval": 1}
+CLIENTS = {"client_rate": 100, "heal_time": 0} | TIMED
 CASES = {
     "batch.dag": Case(RATE | {"tasks": JOBS, "task_time": "1ms"}, "gantt", each("ready")),
     "caching.eviction": Case(RATE | {"request_count": JOBS}, "windows", window_starts),
@@ -110,6 +111,9 @@ CASES = {
     STATION: Case(COUNTED, "jobs", each("arrival")),
     "replication.causal_store": Case(RATE | TIMED | {"replies": 0}, "history", first_writes),
     "replication.crdt_replica": Case({"write_rate": 50, "replicas": 2, "ops": JOBS}, "growth", each("time")),
+    "consensus.paxos": Case(CLIENTS | {"protocol": "multi"}, "history", invocations),
+    "consensus.raft": Case(CLIENTS, "history", invocations),
+    "replication.leaderless_quorum_kv": Case(CLIENTS, "history", invocations),
     FOLLOWERS: Case({"write_rate": 100, "reads": 0} | TIMED, "history", invocations),
     AUTOSCALER: Case(RATE | TIMED | SECONDS | {"method": "events", "profile": "steady"}, "fleet", rates()),
     "services.container_pod": Case(COUNTED | SECONDS, "series", rates()),
@@ -127,12 +131,9 @@ CASES = {
 # Models with a parameter for a rate of requests that take no change of load.
 EXCEPTIONS = {
     "clocks.logical": "its events are steps of processes, not requests",
-    "consensus.paxos": "its own clients keep their rate; a host can change it",
-    "consensus.raft": "its own clients keep their rate; a host can change it",
     "observability.metric_store": "a formula of the rate gives the series; there are no faults",
     "queueing.analytic": "closed forms; there are no faults",
     "queueing.quantile_pipeline": "a load generator with a fixed schedule",
-    "replication.leaderless_quorum_kv": "its own clients keep their rate; a host can change it",
     "replication.multi_leader_store": "its own clients keep their rate; a host can change it",
     "replication.multi_region": "its own clients keep their rate; a host can change it",
 }
@@ -379,7 +380,7 @@ def test_a_wrong_row_is_refused(arguments: Setting, message: str) -> None:
     [
         (STATION, {"load": "closed"}, "the load can change only if load is open or partly_open"),
         (BED, {"clients": 4}, "the load can change only if"),
-        ("consensus.raft", {}, "put the row into the faults of a lab.testbed"),
+        ("consensus.raft", {}, "the load can change only if .*client_rate"),
         (STATION, {"faults": load(0, 5)}, "a load of 0 must end"),
         (STATION, {"faults": load(1e6, 5, 1)}, "takes arrival_rate to 8e\\+07/s"),
         (STATION, {"faults": dl.faults(*[load(1.01, 1)] * 101)}, "101 rows of the kind load; at most 100"),

@@ -4,11 +4,9 @@ import pytest
 
 import distlab as dl
 
-LOCK = {"clients": 50, "hold": "14ms", "delay": "0.5ms", "duration": 20, "pause": None}
 LOOP = {"load": "closed", "clients": 50, "jobs": 5000}
 # The model, its settings, and what makes it unfair and fair.
 CASES = [
-    ("consensus.lease_lock", LOCK, {"timeout": "200ms"}, {"algorithm": "session"}),
     ("queueing.station", LOOP, {"discipline": "lifo"}, {}),
     ("services.graph", LOOP | {"workers": 1, "timeout": None}, {"discipline": "lifo"}, {}),
 ]

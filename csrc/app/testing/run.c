@@ -252,6 +252,7 @@ int dlab_tester_simulate(runner *r, const run_settings *p, dlab_ctx *ctx)
                          .linearizable = has_clients ? NOT_LINEARIZABLE : -1,
                          .progress = has_clients ? NO_PROGRESS : -1,
                          .metrics = &metrics,
+                         .only_checks = true,
                          .patience = 2 * t->test.nodes * p->clients.op_timeout,
                          .arg = r,
                          .done = has_clients ? NULL : always_more,

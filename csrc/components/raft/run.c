@@ -292,7 +292,9 @@ uint64_t dlab_raft_driver_done(void *arg, const dlab_world *w)
 
 void dlab_raft_driver_measured(void *arg, dlab_world *w, int64_t end)
 {
-    dlab_raft_monitor_stop(&((dlab_raft_driver *)arg)->monitor, w, end);
+    dlab_raft_driver *x = arg;
+    x->calm = true;
+    dlab_raft_monitor_stop(&x->monitor, w, end);
 }
 
 int dlab_raft_driver_heal(void *arg, dlab_world *w)
@@ -300,7 +302,7 @@ int dlab_raft_driver_heal(void *arg, dlab_world *w)
     dlab_raft_driver *x = arg;
     /* Where all servers are down, the last event may be long before the end of the faults. */
     if (dlab_world_run(w, x->faults_until, false) ||
-        dlab_world_at(w, x->heals_until + 1, EVENT_PROPOSE, 0, 0, 0))
+        dlab_world_at(w, dlab_world_later(w, x->heal_time + 1), EVENT_PROPOSE, 0, 0, 0))
         return x->ctx->err.code;
     x->calm = true;
     x->monitor.settled = false;

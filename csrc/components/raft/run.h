@@ -46,7 +46,7 @@ typedef struct dlab_raft_driver {
     const dlab_core *core;
     dlab_ctx *ctx;
     dlab_raft_monitor monitor;
-    int64_t faults_until, heals_until;     /* ns */
+    int64_t faults_until, heal_time;       /* ns */
     const dlab_distribution *client_delay; /* NULL: as between servers */
 
     dlab_world *world; /* from begin on */

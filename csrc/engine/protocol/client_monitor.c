@@ -155,8 +155,6 @@ INLINE int record_if_wanted(dlab_client_watch *x, int64_t now, uint32_t client, 
 
 /* --- Answers */
 
-static bool measures(const dlab_client_watch *x, int64_t now) { return now >= x->from && now <= x->until; }
-
 /* Record a latency in those of two histograms that exist. Both then use the same cell index and square. */
 INLINE void record(dlab_histogram *all, dlab_histogram *own, int64_t ns)
 {
@@ -172,12 +170,12 @@ static bool is_newer(const dlab_client_version *a, const dlab_client_version *b)
 
 /* Count a stale read or a lost write. The reply is compared with the newest write that had been acknowledged,
  * to any client, when the operation began. */
-static void count_stale(dlab_client_watch *x, int64_t now, uint32_t client, const dlab_client *s)
+static void count_stale(dlab_client_watch *x, int64_t begun, uint32_t client, const dlab_client *s)
 {
     const dlab_client_version *least = &x->least[client], got = { s->version, s->answer };
     const bool reads = s->kind == DLAB_CLIENT_READ;
     if (!reads && is_newer(&got, &x->known[s->key])) x->known[s->key] = got;
-    if (!measures(x, now)) return;
+    if (!dlab_client_watch_measures(x, begun)) return;
     x->staleness->stale_fraction.den += reads && least->value != 0;
     if (!is_newer(least, &got)) return;
     if (reads) x->staleness->stale_fraction.num++;
@@ -188,26 +186,29 @@ INLINE void count_answer(dlab_client_watch *x, int64_t begun, int64_t now, uint3
                          const dlab_client *s)
 {
     const bool reads = s->kind == DLAB_CLIENT_READ;
-    if (x->staleness != NULL) count_stale(x, now, client, s);
+    if (x->staleness != NULL) count_stale(x, begun, client, s);
     x->so_far.served += !reads || !x->reads_are_easy;
-    if (!measures(x, now)) return;
+    if (dlab_client_watch_measures(x, begun)) {
+        x->succeeded++;
+        record(x->latency, reads ? x->read_latency : x->write_latency, now - begun);
+    }
+    if (now < x->from || now > x->until) return;
     x->answered++;
-    if (begun >= x->from) record(x->latency, reads ? x->read_latency : x->write_latency, now - begun);
     if (now - x->last_answer > x->gap) x->outage += now - x->last_answer;
     x->last_answer = now;
 }
 
-static void count_failure(dlab_client_watch *x, int64_t now)
+static void count_failure(dlab_client_watch *x, uint32_t client)
 {
     x->so_far.abandoned++;
-    x->given_up += measures(x, now);
+    x->given_up += dlab_client_watch_measures(x, x->invoked[client]);
 }
 
 __attribute__((noinline)) int dlab_client_watch_answered(dlab_client_watch *x, int64_t now, uint32_t client,
                                                          const dlab_client *s)
 {
     if (s->failed && s->kind != DLAB_CLIENT_CAS) { /* refused: it has not happened */
-        count_failure(x, now);
+        count_failure(x, client);
     } else {
         count_answer(x, x->invoked[client], now, client, s);
     }
@@ -220,7 +221,7 @@ __attribute__((noinline)) int dlab_client_watch_gave_up(dlab_client_watch *x, in
                                                         const dlab_client *s)
 {
     x->waiting -= x->invoked[client] != DLAB_NEVER;
-    count_failure(x, now);
+    count_failure(x, client);
     x->invoked[client] = DLAB_NEVER;
     if (record_if_wanted(x, now, client, s, DLAB_HISTORY_INFO)) return x->ctx->err.code;
     x->process[client] += x->rules->clients;

@@ -57,8 +57,7 @@ int dlab_client_watch_see(dlab_client_watch *monitor)
         DLAB_FIRST_WHERE(size_t, k, 0, result.count, dlab_history_at(history, k)->call >= monitor->from);
     for (size_t i = first; i < result.count; i++) {
         /* Only reads that have returned are checked. */
-        const bool measured =
-            history->last_time <= monitor->until || dlab_history_at(history, i)->ret <= monitor->until;
+        const bool measured = dlab_history_at(history, i)->call <= monitor->until;
         asked[set_of(result.asked[i])] += measured;
         if (result.broken[i] != 0) broken[set_of(result.asked[i] & result.broken[i])] += measured;
     }

@@ -2,6 +2,7 @@
 #include "engine/protocol/open_load.h"
 
 #include "engine/base/assertion.h"
+#include "engine/frame/load_changes.h"
 #include "engine/sim/world_outputs.h"
 
 #define NOBODY UINT32_MAX
@@ -21,7 +22,9 @@ static load_group *group_of(const dlab_open_load *load, uint32_t client)
 static void draw_next_request(dlab_open_load *load, load_group *group)
 {
     const double gap = dlab_rng_exponential(&load->rng) * load->clients / (load->rate * group->size);
-    group->due = dlab_later(group->due, dlab_ns(gap));
+    const bool was_measured = group->due <= load->measured_until;
+    group->due = dlab_later(group->due, dlab_load_gap(load->world->ctx, group->due, dlab_ns(gap)));
+    load->measured_groups -= was_measured && group->due > load->measured_until;
 }
 
 /* Set a client's timer for this time, or for now if it has passed. */
@@ -35,7 +38,7 @@ static int wake_at(dlab_open_load *load, uint32_t client, int64_t time)
 /* Choose the client for the group's next request, unless it has one or all are busy. */
 static int choose_client(dlab_open_load *load, load_group *group)
 {
-    if (group->chosen != NOBODY || group->idle_count == 0) return DLAB_OK;
+    if (group->chosen != NOBODY || group->idle_count == 0 || load->is_over) return DLAB_OK;
     const uint32_t last = --group->idle_count;
     const uint32_t place = load->reuses_clients ? last : (uint32_t)dlab_rng_below(&load->rng, last + 1);
     group->chosen = group->idle[place];
@@ -70,6 +73,7 @@ int dlab_open_load_begin(dlab_open_load *load)
         if (add_idle_client(load, client)) return ctx->err.code;
     for (load_group *group = load->groups; group < end; group++) {
         if (group->size == 0) continue;
+        load->measured_groups++;
         draw_next_request(load, group);
         if (choose_client(load, group)) return ctx->err.code;
     }
@@ -81,13 +85,29 @@ bool dlab_open_load_has_chosen(const dlab_open_load *load, uint32_t client)
     return group_of(load, client)->chosen == client;
 }
 
+bool dlab_open_load_has_backlog_at(const dlab_open_load *load, uint32_t client)
+{
+    return group_of(load, client)->due <= load->measured_until;
+}
+
+uint64_t dlab_open_load_drop_backlog(dlab_open_load *load, int64_t from)
+{
+    uint64_t dropped = 0;
+    for (load_group *group = load->groups; group < load->groups + load->period; group++)
+        while (group->size > 0 && group->due <= load->measured_until && !dlab_step(load->world->ctx, 1)) {
+            dropped += group->due >= from;
+            draw_next_request(load, group);
+        }
+    return dropped;
+}
+
 int dlab_open_load_take(dlab_open_load *load, uint32_t client, int64_t *waited_ns)
 {
     load_group *group = group_of(load, client);
     const int64_t now = dlab_world_now(load->world);
     DLAB_ASSERT(group->chosen == client);
     /* After the measurement, the protocol must show progress. A backlog would leave it no time to reply. */
-    if (now >= load->measured_until && group->due < now) group->due = now;
+    if (group->due > load->measured_until && group->due < now) group->due = now;
     *waited_ns = group->due < now ? now - group->due : 0; /* a client's clock may be fast */
     group->chosen = NOBODY;
     draw_next_request(load, group);

@@ -20,11 +20,13 @@ typedef struct dlab_open_load {
     uint32_t period;                /* client k belongs to group k % period, unless there is a `beside` */
     const uint16_t *beside;         /* the group of each client, below `period`; may be NULL */
     bool reuses_clients;            /* take the client that was busy last, as a pool does; else any */
-    int64_t measured_until;         /* ns; from then on, requests that find no client are dropped */
+    int64_t measured_until;         /* ns; a request that is due later is dropped if it finds no client */
     int64_t until;                  /* ns; then the timers of all idle clients fire. DLAB_NEVER: no end */
 
     struct dlab_load_group *groups;
     dlab_rng rng;
+    uint32_t measured_groups; /* the groups whose next request is due by `measured_until` */
+    bool is_over;             /* may be set later: no client is chosen any more */
 } dlab_open_load;
 
 /* The number of clients with which a request hardly ever waits, even if all requests time out. */
@@ -38,6 +40,17 @@ int dlab_open_load_begin(dlab_open_load *load);
 
 /* Is this the client that sends its group's next request? */
 bool dlab_open_load_has_chosen(const dlab_open_load *load, uint32_t client);
+
+/* Is a request that is due by `measured_until` yet to be sent? The first asks about all clients, the second
+ * about the group of one. */
+static inline bool dlab_open_load_has_backlog(const dlab_open_load *load)
+{
+    return load->measured_groups > 0;
+}
+bool dlab_open_load_has_backlog_at(const dlab_open_load *load, uint32_t client);
+
+/* Drop those requests, and return how many of them were due at `from` or later. Errors are in the context. */
+uint64_t dlab_open_load_drop_backlog(dlab_open_load *load, int64_t from);
 
 /* The chosen client sends its request now. *waited_ns is the time since the request was due. */
 int dlab_open_load_take(dlab_open_load *load, uint32_t client, int64_t *waited_ns);

@@ -2,12 +2,11 @@
 #include <distlab/trial.h>
 
 #include <stdio.h>
-#include <string.h>
 
 #include "engine/frame/warning.h"
-#include "engine/protocol/open_operations.h"
 #include "engine/protocol/protocol_check.h"
 #include "engine/protocol/trial_component.h"
+#include "engine/protocol/trial_following.h"
 #include "engine/protocol/trial_overload.h"
 #include "engine/protocol/warmup.h"
 #include "engine/scene/scene.h"
@@ -52,7 +51,7 @@ const dlab_field dlab_trial_metric_fields[] = {
                .doc = "Latency of reads."),
     DLAB_FIELD(dlab_trial_metrics, success_ratio, DLAB_MEASURED_SHARE, .label = "Successful operations",
                .doc =
-                   "Fraction of operations that were completed. Those still open at the end are left out."),
+                   "Fraction of the operations due in the measured time that were completed, however late."),
     DLAB_FIELD(dlab_trial_metrics, messages, DLAB_COUNTED, .label = "Messages sent",
                .doc = "Messages sent, including lost ones."),
     DLAB_FIELD(dlab_trial_metrics, bytes, .unit = "byte", .max = INFINITY, .label = "Data sent",
@@ -200,12 +199,11 @@ static void measure_until(dlab_trial *t, int64_t end, int64_t busy_until)
     dlab_client_watch *x = &t->watch;
     dlab_world *w = &t->world;
     dlab_trial_metrics *m = t->metrics;
-    x->until = dlab_world_now(w); /* the time of the last event, which can be long before the end */
+    x->until = end;
     const double measured = (double)(busy_until - x->from) * 1e-9;
     if (t->measured != NULL) t->measured(t->arg, w, end);
     if (m == NULL) return;
     m->throughput = measured > 0 ? (double)x->answered / measured : 0;
-    m->success_ratio = (dlab_ratio){ (double)x->answered, (double)(x->answered + x->given_up) };
     m->messages = (int64_t)w->net.sent;
     m->bytes = (double)w->net.bytes;
 }
@@ -215,7 +213,6 @@ static void measure(dlab_trial *t, bool stopped)
 {
     const int64_t end = stopped ? dlab_world_now(&t->world) : dlab_ns(dlab_trial_measured_until(t->params));
     measure_until(t, end, end);
-    if (!stopped) dlab_account_for_waiting_clients(t, end);
 }
 
 /* The counters of a trial at the moment from which it must make progress. */
@@ -223,7 +220,8 @@ typedef struct demand {
     dlab_trial *trial;
     dlab_client_progress clients;
     uint64_t done, violations;
-    bool excused; /* it was stuck only because of its links or its load */
+    bool has_begun; /* the counters have been taken */
+    bool excused;   /* it was stuck only because of its links or its load */
 } demand;
 
 static bool breaks_progress(const demand *d, bool stuck)
@@ -237,7 +235,8 @@ static demand demand_now(dlab_trial *t)
     return (demand){ .trial = t,
                      .clients = dlab_client_watch_progress(&t->watch, w),
                      .done = t->done != NULL ? t->done(t->arg, w) : 0,
-                     .violations = w->broken_count };
+                     .violations = w->broken_count,
+                     .has_begun = true };
 }
 
 static bool has_done_more(const demand *d, const dlab_world *w)
@@ -329,24 +328,14 @@ static int probe_without_output(demand *d, bool *stuck)
 {
     dlab_trial *t = d->trial;
     dlab_world *w = &t->world;
-    const dlab_trace trace = w->trace;
-    const uint32_t wanted = w->ctx->wanted;
-    struct dlab_scene *scene = w->ctx->scene;
     const uint64_t violations = w->broken_count;
+    dlab_trial_muting muting;
     if (t->shake == NULL && !*stuck) return 0;
-    if (dlab_tracing(&trace)) {
-        dlab_record *copy = dlab_alloc(w->ctx, trace.capacity, sizeof *copy);
-        if (copy == NULL) return -1;
-        w->trace.ring = memcpy(copy, trace.ring, dlab_trace_count(&trace) * sizeof *copy);
-    }
-    w->ctx->wanted = 0;
-    w->ctx->scene = NULL;
+    if (dlab_trial_mute(t, &muting, 0)) return -1;
     t->watch.keeps_history = false;
     const int end = probe(d, stuck);
     t->watch.keeps_history = t->params->check_history;
-    w->ctx->wanted = wanted;
-    w->ctx->scene = scene;
-    if (w->broken_count == violations && !breaks_progress(d, *stuck)) w->trace = trace;
+    dlab_trial_unmute(t, &muting, w->broken_count > violations || breaks_progress(d, *stuck));
     return end;
 }
 
@@ -358,12 +347,42 @@ static int heal(dlab_trial *t, demand *d, bool *stuck)
     if (w->scheduler.now < dlab_ns(p->duration))
         w->scheduler.now = dlab_ns(p->duration); /* not the last event */
     if ((t->heal != NULL && t->heal(t->arg, w)) || dlab_faults_heal(&w->faults)) return -1;
-    if (dlab_recording(w->ctx))
-        dlab_scene_state(w->ctx->scene, dlab_ns(p->duration), DLAB_NOBODY, "healing=1");
+    /* Following, or the model's hook, may have prolonged the faults. */
+    const int64_t start = dlab_world_now(w) > dlab_ns(p->duration) ? dlab_world_now(w) : dlab_ns(p->duration);
+    if (dlab_recording(w->ctx) && p->heal_time > 0)
+        dlab_scene_state(w->ctx->scene, start, DLAB_NOBODY, "healing=1");
     *d = demand_now(t);
-    const int end = run_until(t, dlab_ns(p->duration) + dlab_ns(p->heal_time));
-    *stuck = end == 0 && w->broken < 0 && is_stuck(d, w);
+    const int end = run_until(t, start + dlab_ns(p->heal_time));
+    *stuck = end == 0 && p->heal_time > 0 && w->broken < 0 && is_stuck(d, w);
     return end;
+}
+
+/* Would an end of all faults change anything now? */
+static bool is_disturbed(const dlab_trial *t)
+{
+    const dlab_world *w = &t->world;
+    for (size_t k = 0; k < w->faults.count; k++)
+        if (w->faults.processes[k].active) return true;
+    for (uint32_t server = 0; server < t->servers; server++)
+        if (w->nodes[server].status != DLAB_NODE_UP) return true;
+    return false;
+}
+
+/* Run the phases after `duration`. Faults are not lifted for the sake of open requests, so under faults these
+ * are followed first. Otherwise they mostly end within heal_time. Returns as run_until does. */
+static int follow_and_heal(demand *d, dlab_trial_muting *muting, bool *stuck)
+{
+    dlab_trial *t = d->trial;
+    const dlab_trial_params *p = t->params;
+    const bool follows_first =
+        !measures_healing(p) && (p->heal_time == 0 || t->heals_last || is_disturbed(t));
+    int end = follows_first ? dlab_trial_follow_requests(t, muting) : 0;
+    const bool heals = end == 0 && t->world.broken < 0 && (p->heal_time > 0 || t->lacking != NULL);
+    if (heals && p->heal_time == 0 && !muting->is_on && dlab_trial_mute_following(t, muting)) return -1;
+    if (heals) end = heal(t, d, stuck);
+    if (end >= 0 && measures_healing(p)) measure(t, end != 0 || !heals);
+    if (end == 0 && !follows_first) end = dlab_trial_follow_requests(t, muting);
+    return end == 0 && heals ? dlab_trial_follow_copies(t, muting) : end;
 }
 
 static int break_invariant(dlab_trial *t, dlab_named_invariant promise)
@@ -401,6 +420,8 @@ static void conclude(const demand *d, bool stuck)
     if (breaks_progress(d, stuck)) (void)break_invariant(t, dlab_promised_progress(t));
     count_violations(t);
     if (t->metrics == NULL) return;
+    const dlab_client_watch *x = &t->watch;
+    t->metrics->success_ratio = (dlab_ratio){ (double)x->succeeded, (double)(x->succeeded + x->given_up) };
     t->metrics->stuck = stuck && dlab_trial_sees_progress(t);
     t->metrics->broken_at = w->broken >= 0 ? (double)w->broken_time * 1e-9 : NAN;
 }
@@ -492,15 +513,17 @@ int dlab_trial_run_with(dlab_trial *t, const dlab_trial_series *series, dlab_ctx
     if (end < 0) return ctx->err.code;
     dlab_trial_account_for_overload(t);
 
-    const bool heals = end == 0 && p->heal_time > 0 && t->world.broken < 0;
-    if (!measures_healing(p)) measure(t, end != 0);
-    if (heals) end = heal(t, &d, &stuck);
-    if (end < 0) return ctx->err.code;
-    if (measures_healing(p)) measure(t, end != 0 || !heals);
+    if (end != 0 || !measures_healing(p)) measure(t, end != 0);
 
-    if (check_history(t) < 0 || (heals && end == 0 && probe_without_output(&d, &stuck) < 0))
-        return ctx->err.code;
-    conclude(&d, stuck);
+    dlab_trial_muting muting = { .is_on = false };
+    const uint64_t violations = t->world.broken_count;
+    if (end == 0) end = follow_and_heal(&d, &muting, &stuck);
+    const bool has_healed = end == 0 && d.has_begun && p->heal_time > 0;
+    const bool has_failed =
+        end < 0 || check_history(t) < 0 || (has_healed && probe_without_output(&d, &stuck) < 0);
+    const bool shows_violation = violations == 0 && (t->world.broken_count > 0 || breaks_progress(&d, stuck));
+    dlab_trial_unmute(t, &muting, shows_violation);
+    if (!has_failed) conclude(&d, stuck);
     return ctx->err.code;
 }
 

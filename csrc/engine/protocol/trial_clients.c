@@ -5,6 +5,7 @@
 #include "engine/protocol/open_load.h"
 #include "engine/protocol/resending.h"
 #include "engine/protocol/trial_component.h"
+#include "engine/protocol/trial_following.h"
 #include "engine/sim/sites.h"
 #include "engine/sim/world_outputs.h"
 
@@ -110,6 +111,15 @@ int dlab_trial_clients_follow_load(dlab_trial *trial, uint32_t node, const dlab_
                                    .least = left_ns,
                                    .most = left_ns };
     return dlab_world_set_timer(&trial->world, node, &deadline);
+}
+
+void dlab_trial_clients_stop(dlab_trial *trial)
+{
+    if (trial->open_load != NULL) trial->open_load->is_over = true;
+    for (uint32_t client = 0; client < trial->clients->clients; client++) {
+        client_of(trial, client)->pooled = client + 1;
+        cancel_timer(trial, client, DLAB_CLIENT_THINK);
+    }
 }
 
 void dlab_trial_clients_open(dlab_trial *trial)

@@ -387,10 +387,25 @@ int dlab_faults_end(dlab_faults *f, size_t k)
     return p->repaired && f->host.now(f->host.self) < p->ends_at ? DLAB_OK : end_fault(f, k);
 }
 
-int dlab_faults_heal(dlab_faults *f)
+void dlab_faults_stop(dlab_faults *f)
 {
     if (f->origins != NULL) dlab_faults_close(f, f->host.now(f->host.self));
     f->healed = true;
+}
+
+int64_t dlab_faults_last_end(const dlab_faults *f)
+{
+    int64_t last = 0;
+    for (size_t k = 0; k < f->count; k++) {
+        const dlab_fault *fault = &f->processes[k];
+        if (fault->active && fault->ends_at != INT64_MAX && fault->ends_at > last) last = fault->ends_at;
+    }
+    return last;
+}
+
+int dlab_faults_heal(dlab_faults *f)
+{
+    dlab_faults_stop(f);
     for (size_t k = 0; k < f->count; k++)
         if (end_fault(f, k)) return f->host.ctx->err.code;
     return DLAB_OK;

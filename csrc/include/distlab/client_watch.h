@@ -73,12 +73,21 @@ typedef struct dlab_client_watch {
                                    is now */
     dlab_client_version *known, *least; /* by key: the newest acknowledged; by client: that when it asked */
     dlab_client_progress so_far;
-    uint64_t answered, given_up; /* since `from` */
+    uint64_t answered;           /* operations that were completed between `from` and `until` */
+    uint64_t given_up;           /* operations that were due then, and have failed */
     int64_t last_answer, outage; /* ns */
     int64_t until;               /* measure up to this time: ns; DLAB_NEVER until somebody knows better */
     uint32_t *open;              /* of each client: its operation in the history, plus one; 0: it has none */
     uint32_t waiting;            /* clients with an operation under way */
+    uint64_t succeeded;          /* operations that were due between `from` and `until`, and were completed */
+    bool is_closed;              /* those that were still open have been counted as failed */
 } dlab_client_watch;
+
+/* Does the outcome of an operation that was due at this time count? */
+static inline bool dlab_client_watch_measures(const dlab_client_watch *watch, int64_t due)
+{
+    return due >= watch->from && due <= watch->until && !watch->is_closed;
+}
 
 /* Begin, and give the memory back. */
 int dlab_client_watch_open(dlab_client_watch *watch, dlab_ctx *ctx);

@@ -1,7 +1,8 @@
 /* A trial: one run of a protocol in the failing world, and the judgement on it.
  *
  * For `duration` faults strike while clients ask, and the core's invariants are looked at after every event.
- * Then measurement and all faults end, and for `heal_time` the protocol must make progress: a run that stays
+ * The requests that were due by then are followed to their outcome, under the faults that are still under
+ * way. Then all faults end, and for `heal_time` the protocol must make progress: a run that stays
  * stuck violates an invariant like one that loses data (two phases, as tigerbeetle's simulator runs them). A
  * checker judges the history that clients saw in both. A protocol whose timers need more than heal_time gets
  * that time afterwards, and so does a probe (`shake`). Neither is in any metric or output table, nor in the
@@ -164,6 +165,19 @@ typedef struct dlab_trial {
     const dlab_costs *costs;          /* of the servers, in place of `processing`; NULL: none */
     uint32_t services;                /* for the setup, see world.h */
     struct dlab_open_load *open_load; /* the trial's own; NULL: the load is closed */
+
+    /* May be set before. Both are asked after every event, and the run goes on while they are above 0.
+     * `open` counts what the model follows beside the clients' requests, such as a failover under way.
+     * `lacking` counts the copies that replicas still lack after heal_time. */
+    uint64_t (*open)(void *arg, const dlab_world *w);
+    uint64_t (*lacking)(void *arg, const dlab_world *w);
+    double longest_wait;  /* s for which these counts can stand still in a working system */
+    bool shows_following; /* the scene, the trace and the series always show that time */
+    bool heals_last;      /* heal_time begins after following, even if no fault is under way */
+    bool only_checks;     /* nobody reads latency or success_ratio, so no request is followed */
+
+    bool is_following;          /* the measurement has ended, and its requests are being followed */
+    uint32_t first_open_client; /* the clients before it have no measured request left */
 } dlab_trial;
 
 /* From the beginning to the judgement; DLAB_OK, or the error in the context. */

@@ -3,6 +3,8 @@
  *
  * With a client_rate they do not think. The clients of each server then share its part of an open load.
  *
+ * While the trial follows the measured requests to their outcome, no others are sent.
+ *
  * In the first half of heal_time the servers settle: without requests if the workload has final reads, and
  * otherwise with further requests, which show whether they make progress. Then come the final reads.
  *
@@ -84,6 +86,59 @@ int dlab_hosted_begin_load(dlab_hosted *hosted, dlab_world *world)
     return dlab_open_load_begin(&hosted->run->load);
 }
 
+static bool is_measured(const dlab_hosted *hosted, int64_t due_ns)
+{
+    return due_ns >= dlab_ns(hosted->p.trial.warmup) && due_ns < dlab_ns(hosted->p.trial.duration);
+}
+
+uint64_t dlab_hosted_open_requests(void *arg, const dlab_world *world)
+{
+    const dlab_hosted *hosted = arg;
+    (void)world;
+    return hosted->run->open_requests + dlab_open_load_has_backlog(&hosted->run->load);
+}
+
+void dlab_hosted_fail_open_requests(dlab_hosted *hosted)
+{
+    hosted_run *run = hosted->run;
+    uint64_t count = run->open_requests;
+    if (dlab_open_load_has_backlog(&run->load))
+        count += dlab_open_load_drop_backlog(&run->load, dlab_ns(hosted->p.trial.warmup));
+    run->metrics->availability.den += (double)count;
+    run->metrics->success_ratio.den += (double)count;
+    run->open_requests = 0;
+    for (uint32_t client = 0; client < hosted->clients; client++) run->clients[client].is_measured = false;
+}
+
+/* Requests that wait for a client must be sent before the final reads. */
+void dlab_hosted_measured(void *arg, dlab_world *world, int64_t end)
+{
+    hosted_run *run = ((dlab_hosted *)arg)->run;
+    (void)world;
+    (void)end;
+    run->trial.heals_last = dlab_open_load_has_backlog(&run->load);
+}
+
+int dlab_hosted_heal(void *arg, dlab_world *world)
+{
+    dlab_hosted *hosted = arg;
+    if (hosted->run->trial.open != NULL && dlab_world_now(world) > dlab_ns(hosted->p.trial.duration)) {
+        dlab_hosted_fail_open_requests(hosted);
+        hosted->p.trial.duration = dlab_seconds(dlab_world_now(world));
+        if (!hosted->workload->final_reads) hosted->run->load.until = settled_at_ns(hosted);
+    }
+    return dlab_hosted_test_majority(hosted, world);
+}
+
+/* Let a client look again later whether it may send. It must not miss much of heal_time. */
+static int hold_back(const client_step *step)
+{
+    const hosted_params *params = &step->hosted->p;
+    const int64_t wait = 1 + dlab_ns(fmax(params->trial.heal_time, params->op_timeout) / 16);
+    dlab_set_timer(step->out, TIMER_THINK, wait, wait);
+    return DLAB_OK;
+}
+
 /* One of thousands of clients may think for longer than the run lasts. With uniform times the crowd would
  * then send at half its rate, and miss its final reads. So the time is exponential, and ends at the final
  * phase. */
@@ -128,6 +183,8 @@ static int send_request(const client_step *step, int32_t phase, dlab_bytes body)
         return hosted->err.code;
     step->self->state = sent->key;
     step->client->since = step->now;
+    step->client->is_measured = is_measured(hosted, step->now - step->client->waited_ns);
+    hosted->run->open_requests += step->client->is_measured;
     step->client->final = phase == DLAB_WORKLOAD_FINAL;
     const int64_t usual = reply_timeout_ns(step) - step->client->waited_ns;
     const int64_t least = dlab_majority_patience(&hosted->run->majority, step->now);
@@ -143,16 +200,19 @@ static int send_next_request(const client_step *step)
     dlab_hosted *hosted = step->hosted;
     const dlab_trial_params *params = &hosted->p.trial;
     const int64_t settled_at = settled_at_ns(hosted);
-    const int32_t phase = step->now < settled_at ? DLAB_WORKLOAD_MAIN : DLAB_WORKLOAD_FINAL;
+    const int64_t due = step->now - step->client->waited_ns;
+    const int32_t phase = due < settled_at ? DLAB_WORKLOAD_MAIN : DLAB_WORKLOAD_FINAL;
     const bool is_pausing =
-        hosted->workload->final_reads && step->now >= dlab_ns(params->duration) && step->now < settled_at;
+        hosted->workload->final_reads && due >= dlab_ns(params->duration) && due < settled_at;
     dlab_bytes body = { NULL, 0 };
     if (!is_pausing && dlab_workload_run_request(&hosted->workload_run, phase, step->number, step->rng,
                                                  &body.at, &body.length))
         return hosted->err.code;
     if (body.length > 0) return send_request(step, phase, body);
+    const int64_t wait = 1 + (settled_at > step->now ? settled_at - step->now : 0);
+    step->client->waited_ns = 0;
     if (phase == DLAB_WORKLOAD_FINAL) hosted->run->finished++;
-    else dlab_set_timer(step->out, TIMER_THINK, settled_at - step->now + 1, settled_at - step->now + 1);
+    else dlab_set_timer(step->out, TIMER_THINK, wait, wait);
     return DLAB_OK;
 }
 
@@ -161,7 +221,10 @@ static int send_due_request(const client_step *step)
 {
     dlab_open_load *load = &step->hosted->run->load;
     const uint32_t client = (uint32_t)step->number;
-    if (step->now >= load->until) return send_next_request(step);
+    const bool is_overdue =
+        dlab_open_load_has_chosen(load, client) && dlab_open_load_has_backlog_at(load, client);
+    if (!is_overdue && step->hosted->run->trial.is_following) return hold_back(step);
+    if (!is_overdue && step->now >= load->until) return send_next_request(step);
     if (!dlab_open_load_has_chosen(load, client)) { /* it waits for the end, and its clock is fast */
         dlab_set_timer(step->out, TIMER_THINK, load->until - step->now + 1, load->until - step->now + 1);
         return DLAB_OK;
@@ -213,12 +276,15 @@ static int measure_request(const client_step *step, int32_t outcome, const dlab_
     add_to_tally(&hosted->run->window, served, ok, latency);
     dlab_majority_note_request(&hosted->run->majority, (uint32_t)step->number % hosted->servers,
                                step->client->since, served);
+    hosted->run->open_requests -= step->client->is_measured;
     if (began_at >= dlab_ns(hosted->p.trial.duration)) {
         add_to_tally(&hosted->run->healed, served, ok, latency);
-    } else if (began_at >= dlab_ns(hosted->p.trial.warmup)) {
-        const hosted_sample sample = {
-            .began_at_ns = began_at, .latency_ns = latency, .served = served, .ok = ok
-        };
+    } else if (step->client->is_measured) {
+        const hosted_sample sample = { .began_at_ns = began_at,
+                                       .latency_ns = latency,
+                                       .served = served,
+                                       .ok = ok,
+                                       .was_followed = hosted->run->trial.is_following };
         return dlab_rows_push(&hosted->run->samples, &hosted->memory, &hosted->err, sample);
     }
     return DLAB_OK;
@@ -281,7 +347,8 @@ int dlab_hosted_client_step(dlab_hosted *hosted, uint32_t node, hosted_node *sel
         return DLAB_OK;
     case DLAB_ON_TIMER:
         if (in->timer != TIMER_THINK) return time_out(&step);
-        return has_open_load(hosted) ? send_due_request(&step) : send_next_request(&step);
+        if (has_open_load(hosted)) return send_due_request(&step);
+        return hosted->run->trial.is_following ? hold_back(&step) : send_next_request(&step);
     default:
         /* Ignore duplicates, and replies to requests that have timed out. */
         if (self->state == 0 || !dlab_hosted_answers(hosted, payload_key(in->message), self->sequence))

@@ -112,6 +112,7 @@ typedef struct hosted_client {
     int64_t since, process;
     int64_t waited_ns; /* from when its open request was due until it was sent */
     bool final;        /* its open request belongs to the final phase */
+    bool is_measured;  /* its open request was due between `warmup` and `duration` */
 } hosted_client;
 
 typedef struct hosted_tally {
@@ -122,6 +123,7 @@ typedef struct hosted_tally {
 typedef struct hosted_sample {
     int64_t began_at_ns, latency_ns;
     bool served, ok;
+    bool was_followed; /* the run went on for its sake */
 } hosted_sample;
 
 /* A simulation under way. */
@@ -146,6 +148,8 @@ typedef struct hosted_run {
     int64_t longest_timer;   /* the longest timer that a server has set, in ns */
     int64_t longest_timeout; /* the same for timeouts of calls, which count only once they delay a server */
     bool has_long_timeout_fired; /* one that is longer than the time to settle */
+    double duration;             /* s, as given; the parameter grows if following prolongs the faults */
+    uint64_t open_requests;      /* measured ones that have been sent */
     dlab_open_load load;         /* used if there is a client_rate */
     int64_t next_turn;  /* as_maelstrom: the earliest time of an operation that no client has taken */
     int64_t follow_ups; /* as_maelstrom: requests that continued an operation */
@@ -275,6 +279,13 @@ void dlab_hosted_report_promises(const dlab_hosted *hosted, dlab_swarm_run *swar
 int dlab_hosted_client_step(dlab_hosted *hosted, uint32_t node, hosted_node *self, const dlab_input *in,
                             dlab_outputs *out);
 
+/* The trial's hook `open`: the measured requests that are under way, and 1 if some wait for a client. */
+uint64_t dlab_hosted_open_requests(void *arg, const dlab_world *world);
+/* Count these requests as failed, when following has given them up: only their timeout can end them. */
+void dlab_hosted_fail_open_requests(dlab_hosted *hosted);
+/* The trial's hooks `measured` and `heal`. */
+void dlab_hosted_measured(void *arg, dlab_world *world, int64_t end);
+int dlab_hosted_heal(void *arg, dlab_world *world);
 /* Begin the open load, if there is a client_rate. The world is open. */
 int dlab_hosted_begin_load(dlab_hosted *hosted, dlab_world *world);
 

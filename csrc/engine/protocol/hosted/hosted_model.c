@@ -247,7 +247,7 @@ static const dlab_model descriptor = {
     .steps = steps,
     .run = refuse,
     .conditions = conditions,
-    .results_version = 1,
+    .results_version = 2,
 };
 
 const dlab_model *dlab_hosted_descriptor(void) { return &descriptor; }

@@ -1,6 +1,7 @@
 /* See hosted.h. Runs a simulation: the trial, the host's invariants, the metrics, and the garbage collection
  * of pieces. */
 #include "engine/protocol/hosted/hosted_internal.h"
+#include "engine/protocol/trial_following.h"
 
 #include "engine/protocol/hosted/store_internal.h"
 #include "engine/sim/network_links.h"
@@ -320,7 +321,7 @@ static double measure_requests(const dlab_hosted *hosted)
     double served = 0;
     for (size_t k = 0; k < run->samples.count; k++) {
         const hosted_sample *sample = &run->samples.rows[k];
-        served += sample->served;
+        served += sample->served && !sample->was_followed;
         if (sample->began_at_ns >= cutoff_ns) continue;
         dlab_ratio_add(&run->metrics->availability, sample->served, 1);
         dlab_ratio_add(&run->metrics->success_ratio, sample->ok, 1);
@@ -337,7 +338,7 @@ static void measure(dlab_hosted *hosted, const dlab_world *world)
     const bool by_servers =
         world->broken < hosted->host_invariants || world->broken == hosted->agreement_invariant;
     const bool ends_at_violation = params->stop_on_violation && world->broken >= 0 && by_servers;
-    double end = params->duration;
+    double end = world->ctx->swarm != NULL ? params->duration : run->duration;
     if (ends_at_violation) end = fmin(end, (double)world->broken_time * 1e-9);
     if (run->is_stopped) end = fmin(end, dlab_seconds(run->stopped_at_ns));
     const double seconds = end - params->warmup;
@@ -353,6 +354,8 @@ static void measure(dlab_hosted *hosted, const dlab_world *world)
         (dlab_ratio){ metrics->valid == DLAB_VERDICT_YES, metrics->valid != DLAB_VERDICT_UNKNOWN };
     metrics->violated = metrics->valid == DLAB_VERDICT_NO;
     const double served = measure_requests(hosted);
+    if (run->trial.open != NULL && !ends_at_violation && !run->is_stopped)
+        dlab_hosted_fail_open_requests(hosted);
     metrics->throughput = seconds > 0 ? served / seconds : 0;
     metrics->messages = hosted->workload_run.client_messages + hosted->workload_run.server_messages;
     metrics->bytes = (double)world->net.bytes;
@@ -449,7 +452,8 @@ int dlab_hosted_prepare_trial(dlab_hosted *hosted)
                                .begin = begin,
                                .on_output = on_output,
                                .after = after,
-                               .heal = dlab_hosted_test_majority,
+                               .heal = dlab_hosted_heal,
+                               .shows_following = true, /* the trace keeps the bodies that it names */
                                .parks_timers = true,
                                .sparse_links = true };
     return DLAB_OK;
@@ -459,6 +463,10 @@ static int simulate(dlab_hosted *hosted, hosted_run *run)
 {
     dlab_ctx *ctx = run->ctx;
     if (dlab_hosted_prepare_trial(hosted)) return ctx->err.code;
+    run->duration = hosted->p.trial.duration;
+    run->trial.longest_wait = fmin(hosted->p.op_timeout, DLAB_TRIAL_TIMEOUT_MAX);
+    if (!hosted->host.as_maelstrom && ctx->swarm == NULL) run->trial.open = dlab_hosted_open_requests;
+    run->trial.measured = dlab_hosted_measured;
     if (dlab_trial_run(&run->trial, ctx) == DLAB_OK) finish_final_reads(hosted, &run->trial.world);
     if (ctx->err.code == DLAB_OK) dlab_hosted_await_settling(hosted, &run->trial.world);
     if (ctx->err.code == DLAB_OK) (void)dlab_hosted_propagate(hosted, finish(hosted, &run->trial.world));

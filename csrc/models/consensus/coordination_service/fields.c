@@ -224,6 +224,10 @@ const dlab_field dlab_coordination_service_metric_fields[] = {
     DLAB_FIELD(dlab_coordination_service_metrics, acquire_latency, LATENCY,
                .label = "Wait for a client's turn",
                .doc = "Time from the start of a client's round until it got what it wanted."),
+    DLAB_FIELD(dlab_coordination_service_metrics, unanswered, DLAB_MEASURED_SHARE,
+               .label = "Unanswered rounds",
+               .doc = "Share of the rounds that begin but never get what they want, for example because most "
+                      "servers stay down. Candidates for leadership do not count."),
     DLAB_FIELD(dlab_coordination_service_metrics, handoff, LATENCY, .label = "Handover time",
                .doc = "Time from the release of the lock, or the crash of the leader, to the next holder."),
     DLAB_FIELD(dlab_coordination_service_metrics, update_lag, LATENCY,

@@ -89,6 +89,14 @@ static const dlab_field metric_fields[] = {
     DLAB_END,
 };
 
+/* A generous time, in s, in which the next waiting client gets its turn. */
+static double longest_turn(const dlab_coordination_service_params *service, const dlab_pool *pool)
+{
+    const double means_per_turn = 10;
+    const double hold = service->hold.kind >= 0 ? dlab_distribution_mean(&service->hold, pool) : 0;
+    return dlab_coordination_service_granted_timeout(service) + means_per_turn * hold;
+}
+
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *settings = params_;
@@ -141,7 +149,10 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                          .on_event = dlab_coordination_service_driver_event,
                          .after = dlab_coordination_service_driver_after,
                          .parks_timers = true,
-                         .sparse_links = true };
+                         .sparse_links = true,
+                         .measured = dlab_coordination_service_driver_measured,
+                         .open = dlab_coordination_service_driver_waiting,
+                         .longest_wait = longest_turn(&settings->service, ctx->pool) };
     dlab_sampler hold;
     if (dlab_sampler_init_optional(&hold, &settings->service.hold, ctx->pool, &ctx->arena, &ctx->err))
         return ctx->err.code;
@@ -150,7 +161,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     int code = dlab_coordination_service_driver_open(&driver);
     if (code == DLAB_OK) code = dlab_trial_run_with(&trial, &series, ctx);
     if (code == DLAB_OK) code = ctx->err.code;
-    if (code == DLAB_OK) dlab_coordination_service_driver_end(&driver, &trial.world);
+    if (code == DLAB_OK) dlab_coordination_service_driver_end(&driver);
     return dlab_trial_close(&trial, code);
 }
 

@@ -16,6 +16,7 @@ int dlab_coordination_service_driver_open(dlab_coordination_service_driver *driv
     driver->ended = dlab_alloc(ctx, clients, sizeof *driver->ended);
     driver->given_up = dlab_alloc(ctx, clients, sizeof *driver->given_up);
     driver->learned = dlab_alloc(ctx, clients, sizeof *driver->learned);
+    driver->waits = dlab_alloc(ctx, clients, sizeof *driver->waits);
     driver->released_at = driver->overlap_since = -1;
     if (ctx->err.code || dlab_sampler_init_optional(&driver->pause, &driver->pauses->client_pause, ctx->pool,
                                                     &ctx->arena, &ctx->err))
@@ -73,7 +74,7 @@ static int set_partition(dlab_coordination_service_driver *driver, dlab_world *w
                          begins ? "unreachable" : "reachable");
         dlab_scene_own_fault(driver->ctx->scene, dlab_world_now(world), node, "isolate", begins);
     }
-    driver->metrics->client_partitions += !begins;
+    driver->metrics->client_partitions += !begins && !driver->is_over;
     if (!begins) return plan_partition(driver, world, client);
     const int64_t length = dlab_sample_wait(&driver->partition, &driver->partition_rngs[client]);
     return dlab_world_at(world, dlab_world_now(world) + length, EVENT_REJOIN, node, 0, 0);
@@ -163,12 +164,29 @@ static void count_finished_round(dlab_coordination_service_driver *driver, uint3
                                  driver->config->params.recipe != DLAB_COORDINATION_SERVICE_RECIPE_LEADER;
 }
 
+/* Candidates for leadership are meant to wait for as long as the leader lives, so they are not followed. */
+static void begin_wait(dlab_coordination_service_driver *driver, int64_t now, uint32_t client)
+{
+    driver->wanted_at[client] = now;
+    if (driver->config->params.recipe == DLAB_COORDINATION_SERVICE_RECIPE_LEADER) return;
+    driver->waiting += !driver->waits[client];
+    driver->waits[client] = true;
+}
+
+static void end_wait(dlab_coordination_service_driver *driver, int64_t now, uint32_t client)
+{
+    record_duration(&driver->metrics->acquire_latency, now - driver->wanted_at[client]);
+    driver->metrics->unanswered.den++;
+    driver->waiting -= driver->waits[client];
+    driver->waits[client] = false;
+}
+
 static void count_hold(dlab_coordination_service_driver *driver, int64_t now, uint32_t client)
 {
     driver->metrics->acquired++;
     if (driver->config->params.recipe >= DLAB_COORDINATION_SERVICE_RECIPE_CAS)
         count_finished_round(driver, client); /* these recipes have no release */
-    record_duration(&driver->metrics->acquire_latency, now - driver->wanted_at[client]);
+    end_wait(driver, now, client);
     if (!is_exclusive(driver)) return;
     if (driver->holders == 0 && driver->released_at >= 0)
         record_duration(&driver->metrics->handoff, now - driver->released_at);
@@ -243,6 +261,14 @@ int dlab_coordination_service_driver_output(void *arg, dlab_world *world, uint32
     dlab_coordination_service_driver *driver = arg;
     const int64_t now = dlab_world_now(world);
     const uint32_t client = node - driver->config->raft.servers;
+    const uint32_t note = output->kind == DLAB_NOTE ? output->message.kind : UINT32_MAX;
+    if (note == DLAB_COORDINATION_SERVICE_NOTE_SOCKET)
+        return accept_socket(driver, world, node, socket_server(&output->message));
+    if (driver->is_over) {
+        if (note == DLAB_COORDINATION_SERVICE_NOTE_HOLDS && driver->waits[client])
+            end_wait(driver, now, client);
+        return DLAB_OK;
+    }
     if (output->kind == DLAB_APPLY && output->message.kind == DLAB_COORDINATION_SERVICE_LEARNS)
         count_learned_value(driver, now, client, learned_changes(&output->message),
                             observed_revision(&output->message));
@@ -250,9 +276,8 @@ int dlab_coordination_service_driver_output(void *arg, dlab_world *world, uint32
         driver->metrics->torn_reads.num += is_torn_read(&output->message);
         driver->metrics->torn_reads.den++;
     }
-    if (output->kind != DLAB_NOTE) return DLAB_OK;
-    switch (output->message.kind) {
-    case DLAB_COORDINATION_SERVICE_NOTE_WANTS: driver->wanted_at[client] = now; break;
+    switch (note) {
+    case DLAB_COORDINATION_SERVICE_NOTE_WANTS: begin_wait(driver, now, client); break;
     case DLAB_COORDINATION_SERVICE_NOTE_HOLDS: count_hold(driver, now, client); break;
     case DLAB_COORDINATION_SERVICE_NOTE_RELEASES: count_release(driver, now, client); break;
     case DLAB_COORDINATION_SERVICE_NOTE_WOKEN:
@@ -270,8 +295,6 @@ int dlab_coordination_service_driver_output(void *arg, dlab_world *world, uint32
     case DLAB_COORDINATION_SERVICE_NOTE_CHANGES:
         record_change(driver, now, observed_revision(&output->message));
         break;
-    case DLAB_COORDINATION_SERVICE_NOTE_SOCKET:
-        return accept_socket(driver, world, node, socket_server(&output->message));
     default: break;
     }
     return DLAB_OK;
@@ -295,14 +318,29 @@ static void count_elections(dlab_coordination_service_driver *driver, dlab_world
 bool dlab_coordination_service_driver_after(void *arg, dlab_world *world)
 {
     dlab_coordination_service_driver *driver = arg;
-    count_elections(driver, world);
+    if (!driver->is_over) count_elections(driver, world);
     if (driver->config->zab && announce_crashes(driver, world)) return true;
     if (dlab_recording(driver->ctx)) dlab_coordination_service_show_tree(driver, world);
     return driver->metrics->finished == driver->config->clients;
 }
 
-void dlab_coordination_service_driver_end(dlab_coordination_service_driver *driver, const dlab_world *world)
+uint64_t dlab_coordination_service_driver_waiting(void *arg, const dlab_world *world)
 {
+    (void)world;
+    return ((const dlab_coordination_service_driver *)arg)->waiting;
+}
+
+void dlab_coordination_service_driver_end(dlab_coordination_service_driver *driver)
+{
+    driver->metrics->unanswered.num = driver->waiting;
+    driver->metrics->unanswered.den += driver->waiting;
+}
+
+void dlab_coordination_service_driver_measured(void *arg, dlab_world *world, int64_t end)
+{
+    dlab_coordination_service_driver *driver = arg;
+    (void)end;
+    driver->is_over = true;
     driver->metrics->granted_timeout = dlab_coordination_service_granted_timeout(&driver->config->params);
     if (driver->overlap_since >= 0)
         driver->metrics->two_holders += (double)(dlab_world_now(world) - driver->overlap_since) * 1e-9;

@@ -20,6 +20,7 @@ extern const dlab_field dlab_coordination_service_pause_fields[];
 typedef struct dlab_coordination_service_metrics {
     int64_t acquired, finished, notifications, attempts;
     dlab_histogram acquire_latency, handoff, update_lag;
+    dlab_ratio unanswered;
     double two_holders;
     dlab_ratio torn_reads;
     int64_t expired_sessions, false_expiries, elections, relists, refused_writes;
@@ -53,6 +54,9 @@ typedef struct dlab_coordination_service_driver {
     int64_t holders;          /* the number of clients that believe that they hold the lock */
     int64_t released_at;      /* ns: when the last holder released the lock; -1: never */
     int64_t overlap_since;    /* ns: since when the lock has had several holders; -1: it has at most one */
+    bool *waits;              /* by client: a round that began in the measurement has not got what it wants */
+    uint32_t waiting;         /* the number of these rounds */
+    bool is_over;             /* the measurement has ended, so only these rounds are recorded */
 } dlab_coordination_service_driver;
 
 int dlab_coordination_service_driver_open(dlab_coordination_service_driver *driver);
@@ -63,7 +67,9 @@ int dlab_coordination_service_driver_output(void *arg, dlab_world *world, uint32
                                             const dlab_output *output);
 int dlab_coordination_service_driver_event(void *arg, dlab_world *world, const dlab_event *event);
 bool dlab_coordination_service_driver_after(void *arg, dlab_world *world);
-void dlab_coordination_service_driver_end(dlab_coordination_service_driver *driver, const dlab_world *world);
+void dlab_coordination_service_driver_measured(void *arg, dlab_world *world, int64_t end);
+uint64_t dlab_coordination_service_driver_waiting(void *arg, const dlab_world *world);
+void dlab_coordination_service_driver_end(dlab_coordination_service_driver *driver);
 
 /* Record the newest tree that any server has, if it has changed. */
 DLAB_SCENE_CALL void dlab_coordination_service_show_tree(dlab_coordination_service_driver *driver,

@@ -105,6 +105,9 @@ const dlab_field dlab_lease_lock_metric_fields[] = {
     DLAB_FIELD(dlab_lease_lock_metrics, throughput, DLAB_MEASURED_RATE, .doc = "Accepted writes per second."),
     DLAB_FIELD(dlab_lease_lock_metrics, wait, .unit = "s", .display = "ms", .max = INFINITY,
                .label = "Wait for the lock", .doc = "Time from wanting the lock to getting it."),
+    DLAB_FIELD(dlab_lease_lock_metrics, unanswered, DLAB_MEASURED_SHARE, .label = "Unanswered requests",
+               .doc = "Share of the requests for the lock that never get it, for example because most stores "
+                      "stay down. A client that crashes withdraws its request."),
     DLAB_FIELD(dlab_lease_lock_metrics, messages, DLAB_COUNTED, .label = "Messages sent",
                .doc = "Messages sent, including lost ones."),
     DLAB_END,

@@ -121,6 +121,15 @@ static int set_resource_delay(void *arg, dlab_world *world)
                               &((const params *)world->ctx->params)->resource_delay);
 }
 
+/* A generous time, in s, in which the lock passes to another client. */
+static double longest_turn(const params *settings, const dlab_pool *pool)
+{
+    const double means_per_turn = 10;
+    double busy = dlab_distribution_mean(&settings->driver.hold, pool);
+    if (settings->driver.pause.kind >= 0) busy += dlab_distribution_mean(&settings->driver.pause, pool);
+    return settings->lock.lease + means_per_turn * busy;
+}
+
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *settings = params_;
@@ -152,10 +161,13 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                          .on_output = dlab_lease_lock_driver_output,
                          .on_event = dlab_lease_lock_driver_event,
                          .after = dlab_lease_lock_driver_after,
-                         .parks_timers = true };
+                         .parks_timers = true,
+                         .measured = dlab_lease_lock_driver_measured,
+                         .open = dlab_lease_lock_driver_waiting,
+                         .longest_wait = longest_turn(settings, ctx->pool) };
     const dlab_trial_series series = dlab_lease_lock_series(settings->interval);
     const int code = dlab_trial_run_with(&trial, &series, ctx);
-    if (code == DLAB_OK) dlab_lease_lock_driver_end(&driver, &trial.world, dlab_ns(settings->duration));
+    if (code == DLAB_OK) dlab_lease_lock_driver_end(&driver);
     return dlab_trial_close(&trial, code);
 }
 

@@ -9,7 +9,6 @@
 
 #include "engine/base/assertion.h"
 #include "models/consensus/lease_lock/run.h"
-#include "engine/frame/unfinished.h"
 #include "engine/scene/scene.h"
 #include "engine/sim/think.h"
 #include "engine/containers/sort.h"
@@ -25,6 +24,7 @@ int dlab_lease_lock_driver_open(dlab_lease_lock_driver *driver, dlab_ctx *ctx)
     driver->wanted_at = dlab_alloc(ctx, clients, sizeof *driver->wanted_at);
     driver->writes = dlab_alloc(ctx, clients, sizeof *driver->writes);
     driver->holding = dlab_alloc(ctx, clients, sizeof *driver->holding);
+    driver->waits = dlab_alloc(ctx, clients, sizeof *driver->waits);
     if (ctx->err.code ||
         dlab_sampler_init(&driver->think_time, &settings->think_time, ctx->pool, 0, &ctx->arena, &ctx->err) ||
         dlab_sampler_init(&driver->hold, &settings->hold, ctx->pool, 0, &ctx->arena, &ctx->err) ||
@@ -63,10 +63,12 @@ static void note_renewal(dlab_lease_lock_driver *driver, uint32_t store, const d
 }
 
 /* Was this request scheduled before a crash of the client? A restart begins a new think time, so such a
- * request is ignored. */
+ * request is ignored. So is one after the measurement. */
 static bool is_stale_request(const dlab_lease_lock_driver *driver, uint32_t node)
 {
-    return dlab_world_now(driver->world) < driver->wanted_at[node - driver->lock->stores];
+    const uint32_t client = node - driver->lock->stores;
+    return (driver->is_over && !driver->waits[client]) ||
+           dlab_world_now(driver->world) < driver->wanted_at[client];
 }
 
 void dlab_lease_lock_driver_step(dlab_lease_lock_driver *driver, uint32_t node, void *state,
@@ -230,6 +232,7 @@ static void end_hold(dlab_lease_lock_driver *driver, int64_t now, uint32_t k)
 bool dlab_lease_lock_driver_after(void *arg, dlab_world *world)
 {
     dlab_lease_lock_driver *driver = arg;
+    if (driver->is_over) return false;
     if (driver->holding_count > 0) accumulate_overlap(driver, dlab_world_now(world));
     for (uint32_t k = driver->holding_count; k-- > 0;) {
         const uint32_t node = driver->holding[k].node;
@@ -262,11 +265,28 @@ static void count_write(dlab_lease_lock_driver *driver, const dlab_world *world,
         dlab_scene_value(driver->ctx->scene, dlab_world_now(world), node, "late", late);
 }
 
+/* Handle an output after the measurement. Holders still pause, because the others wait for that. */
+static int follow_wait(dlab_lease_lock_driver *driver, dlab_world *world, uint32_t node, uint32_t what)
+{
+    const uint32_t client = node - driver->lock->stores;
+    if (what == DLAB_LEASE_LOCK_APPLY_READY && driver->params->pause.kind >= 0)
+        return dlab_world_at(world, dlab_world_now(world), EVENT_PAUSE, node, 0, 0);
+    if (what != DLAB_LEASE_LOCK_APPLY_HOLDS && what != DLAB_LEASE_LOCK_APPLY_IDLE) return DLAB_OK;
+    if (what == DLAB_LEASE_LOCK_APPLY_HOLDS && driver->waits[client]) {
+        dlab_histogram_record(&driver->metrics->wait, dlab_world_now(world) - driver->wanted_at[client]);
+        driver->metrics->unanswered.den++;
+    }
+    driver->waiting -= driver->waits[client];
+    driver->waits[client] = false;
+    return DLAB_OK;
+}
+
 int dlab_lease_lock_driver_output(void *arg, dlab_world *world, uint32_t node, const dlab_output *output)
 {
     dlab_lease_lock_driver *driver = arg;
     dlab_lease_lock_metrics *measured = driver->metrics;
     if (output->kind != DLAB_APPLY) return DLAB_OK;
+    if (driver->is_over) return follow_wait(driver, world, node, output->message.kind);
     switch (output->message.kind) {
     case DLAB_LEASE_LOCK_APPLY_IDLE: return schedule_next_update(driver, world, node);
     case DLAB_LEASE_LOCK_APPLY_HOLDS: begin_hold(driver, dlab_world_now(world), node); break;
@@ -308,31 +328,32 @@ static bool is_holding(const dlab_lease_lock_driver *driver, uint32_t node)
     return false;
 }
 
-/* Report the clients that are still waiting after more than half of the run, because the metric `wait` leaves
- * them out. Shorter waits at the end are normal. */
-static void account_for_backlog(const dlab_lease_lock_driver *driver, const dlab_world *world, int64_t now)
+/* Note the clients that want the lock when the measurement ends. */
+static void note_open_waits(dlab_lease_lock_driver *driver, const dlab_world *world, int64_t end)
 {
-    double waiting = 0;
     for (uint32_t client = 0; client < driver->lock->clients; client++) {
         const uint32_t node = driver->lock->stores + client;
-        waiting += world->nodes[node].status == DLAB_NODE_UP && driver->wanted_at[client] < now / 2 &&
-                   !is_holding(driver, node);
+        driver->waits[client] = world->nodes[node].status != DLAB_NODE_DOWN &&
+                                driver->wanted_at[client] <= end && !is_holding(driver, node);
+        driver->waiting += driver->waits[client];
     }
-    /* With fewer holds than clients, the run was just too short for each to have its turn. */
-    const int64_t clients = driver->lock->clients;
-    if (driver->metrics->holds >= clients &&
-        dlab_account_for_starvation(driver->ctx, (int64_t)waiting, clients, "wait"))
-        return;
-    dlab_account_for_backlog(driver->ctx,
-                             &(dlab_final_backlog){ .open = waiting,
-                                                    .total = waiting + (double)driver->metrics->holds,
-                                                    .what = "requests had long waited for the lock",
-                                                    .times = "wait",
-                                                    .parameter = "duration" });
 }
 
-void dlab_lease_lock_driver_end(dlab_lease_lock_driver *driver, const dlab_world *world, int64_t now)
+uint64_t dlab_lease_lock_driver_waiting(void *arg, const dlab_world *world)
 {
+    (void)world;
+    return ((const dlab_lease_lock_driver *)arg)->waiting;
+}
+
+void dlab_lease_lock_driver_end(dlab_lease_lock_driver *driver)
+{
+    driver->metrics->unanswered.num = driver->waiting;
+    driver->metrics->unanswered.den += (double)driver->metrics->holds + driver->waiting;
+}
+
+void dlab_lease_lock_driver_measured(void *arg, dlab_world *world, int64_t now)
+{
+    dlab_lease_lock_driver *driver = arg;
     dlab_lease_lock_metrics *measured = driver->metrics;
     const double writes = (double)(driver->accepted + driver->overwritten);
     accumulate_overlap(driver, now);
@@ -344,5 +365,6 @@ void dlab_lease_lock_driver_end(dlab_lease_lock_driver *driver, const dlab_world
     measured->given_up.den = (double)measured->holds;
     measured->messages = (int64_t)world->net.sent;
     warn_of_checked_leases(driver);
-    account_for_backlog(driver, world, now);
+    note_open_waits(driver, world, now);
+    driver->is_over = true;
 }

@@ -19,6 +19,7 @@ typedef struct dlab_lease_lock_metrics {
     dlab_ratio overruns, overrun_risk, corrupted, rejected, given_up;
     dlab_histogram wait;
     int64_t messages;
+    dlab_ratio unanswered;
 } dlab_lease_lock_metrics;
 extern const dlab_field dlab_lease_lock_metric_fields[];
 
@@ -59,6 +60,10 @@ typedef struct dlab_lease_lock_driver {
     int64_t counted_until;
     int64_t overlapped; /* the time with two or more holders, up to counted_until */
     uint64_t accepted, overwritten;
+    /* After the measurement, no client begins to want the lock, and only the open waits are recorded. */
+    bool is_over;
+    uint32_t waiting; /* clients that wanted the lock then, and have not got it yet */
+    bool *waits;      /* for each client, whether it is one of them */
 } dlab_lease_lock_driver;
 
 int dlab_lease_lock_driver_open(dlab_lease_lock_driver *driver, dlab_ctx *ctx);
@@ -71,9 +76,11 @@ void dlab_lease_lock_driver_step(dlab_lease_lock_driver *driver, uint32_t node, 
 int dlab_lease_lock_driver_output(void *arg, dlab_world *world, uint32_t node, const dlab_output *output);
 int dlab_lease_lock_driver_event(void *arg, dlab_world *world, const dlab_event *event);
 bool dlab_lease_lock_driver_after(void *arg, dlab_world *world);
+void dlab_lease_lock_driver_measured(void *arg, dlab_world *world, int64_t end);
+uint64_t dlab_lease_lock_driver_waiting(void *arg, const dlab_world *world);
 
-/* Complete the metrics at the end of the run. */
-void dlab_lease_lock_driver_end(dlab_lease_lock_driver *driver, const dlab_world *world, int64_t now);
+/* Count the waits that have not ended, at the end of the run. */
+void dlab_lease_lock_driver_end(dlab_lease_lock_driver *driver);
 
 /* The inputs of the closed form for the fraction of writes sent after their lease has ended. It assumes
  * constant delays that are short compared with the lease, no loss and no clock drift. */

@@ -517,6 +517,7 @@ const dlab_model dlab_consensus_paxos = {
     .small = "clients=1 keys=1 acceptors=3 operations=2 timeouts=0",
     .recipes = dlab_paxos_recipes,
     .adapter = &dlab_paxos_adapter,
+    .load = { .rates = "client_rate", .when = "client_rate" },
     .results_version = 3,
     .course = "series.throughput series.ballot_rate series.waiting",
     .shared_words = DLAB_SHARED_WORDS(DLAB_OTHER_MEANING("timeout")),

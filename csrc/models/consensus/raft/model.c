@@ -224,8 +224,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                                                   .ctx = ctx,
                                                   .monitor = { .from = dlab_ns(p->trial.warmup) },
                                                   .faults_until = dlab_ns(p->trial.duration),
-                                                  .heals_until = dlab_ns(p->trial.duration) +
-                                                                 dlab_ns(p->trial.heal_time) } };
+                                                  .heal_time = dlab_ns(p->trial.heal_time) } };
     dlab_raft_driver *driver = &component.driver;
     if (p->client_delay.kind >= 0) driver->client_delay = &p->client_delay;
     dlab_trial trial = { .params = &p->trial,
@@ -507,6 +506,7 @@ const dlab_model dlab_consensus_raft = {
              "log_capacity=16 snapshot_every=15",
     .recipes = dlab_raft_recipes,
     .adapter = &adapter,
+    .load = { .rates = "client_rate", .when = "client_rate" },
     .results_version = 3,
     .course = "series.throughput series.has_leader series.nodes_up leader_crash@leader_crash",
     .shared_words = DLAB_SHARED_WORDS(DLAB_ALIAS("timeout", "op_timeout")),

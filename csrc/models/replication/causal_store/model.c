@@ -73,10 +73,10 @@ static const dlab_field param_fields[] = {
                .doc = "Simulated time in which conversations begin."),
     DLAB_FIELD(params, warmup, DLAB_SIMULATED, .dflt = 2, .low = 0, .high = 10, .label = "Warm-up time",
                .doc = "Simulated time before measurements start."),
-    DLAB_FIELD(params, heal_time, DLAB_SIMULATED, .dflt = 0, .low = 0, .high = 30,
+    DLAB_FIELD(params, heal_time, DLAB_SIMULATED, .dflt = INFINITY, DLAB_OFF(INFINITY), .low = 0, .high = 30,
                .label = "Fault-free time at the end",
                .doc = "Simulated time without faults after duration. When all writes have arrived, all sites "
-                      "must hold the same values."),
+                      "must hold the same values. None: until every measured message is visible everywhere."),
     DLAB_FIELD(params, check_history, .dflt = 1, .label = "History check",
                .doc = "Check what users saw: session guarantees, causality, and whether it is linearizable. "
                       "The history takes about 250 bytes of memory for each operation."),
@@ -121,7 +121,7 @@ static dlab_trial_params trial_params_of(const params *settings)
                                 .faults = settings->faults,
                                 .duration = settings->duration,
                                 .warmup = settings->warmup,
-                                .heal_time = settings->heal_time,
+                                .heal_time = isinf(settings->heal_time) ? 0 : settings->heal_time,
                                 .stop_on_violation = true,
                                 .check_history = settings->check_history };
 }
@@ -152,8 +152,9 @@ static int open_series(const params *settings, dlab_causal_store_driver *driver,
     if (!dlab_wants(ctx, DLAB_CAUSAL_STORE_SERIES_TABLE)) return DLAB_OK;
     driver->series = dlab_alloc(ctx, 1, sizeof *driver->series);
     if (driver->series == NULL) return ctx->err.code;
-    return dlab_causal_store_series_open(driver->series, settings->interval,
-                                         dlab_ns(settings->duration) + dlab_ns(settings->heal_time), ctx);
+    return dlab_causal_store_series_open(
+        driver->series, settings->interval,
+        dlab_ns(settings->duration) + dlab_ns(trial_params_of(settings).heal_time), ctx);
 }
 
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
@@ -185,6 +186,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                                         .delay = dlab_distribution_mean(&settings->delay, ctx->pool),
                                         .from = dlab_ns(settings->warmup),
                                         .until = dlab_ns(settings->duration),
+                                        .healed_at = DLAB_NEVER,
                                         .conversations_max = (uint32_t)conversations,
                                         .guarantees = keeps_order(settings) };
     if (dlab_causal_store_driver_open(&driver, ctx) || open_series(settings, &driver, ctx))
@@ -210,6 +212,9 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                          .after = driver.reads_at_once    ? dlab_causal_store_driver_read_at_once
                                   : driver.series != NULL ? dlab_causal_store_driver_after
                                                           : NULL,
+                         .heal = dlab_causal_store_driver_heal,
+                         .lacking = isinf(settings->heal_time) ? dlab_causal_store_driver_lacking : NULL,
+                         .longest_wait = settings->store.retry_timeout,
                          .done = dlab_causal_store_driver_recovered,
                          .parks_timers = true,
                          .sparse_links = true,
@@ -369,7 +374,7 @@ const dlab_model dlab_replication_causal_store = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "replication.causal_store",
-    .results_version = 1,
+    .results_version = 2,
     .headline = "x=think_time:0.001:0.5 y=overtaken by=mode:eventual|causal check_history=false reps=6",
     .failures = "violations orphans overtaken causal read_your_writes 1-success_ratio",
     .essentials = "mode dependency sites delay think_time arrival_rate",

@@ -26,7 +26,7 @@ int dlab_causal_store_driver_note(dlab_causal_store_driver *driver, dlab_world *
     if (note->kind == DLAB_CAUSAL_STORE_INVOKES)
         return dlab_client_watch_invoked(driver->monitor, now, user, &client);
     const bool answered = note->kind == DLAB_CAUSAL_STORE_ANSWERED;
-    if (!answered && driver->monitor->invoked[user] > driver->until) driver->fails_late = true;
+    if (!answered && driver->monitor->invoked[user] > driver->healed_at) driver->fails_late = true;
     if ((!answered || i + 1 == user_state->count) &&
         dlab_causal_store_driver_finish(driver, world, user, user_state, answered))
         return driver->ctx->err.code;

@@ -3,7 +3,6 @@
 
 #include "engine/containers/rows.h"
 #include "engine/frame/load_changes.h"
-#include "engine/frame/unfinished.h"
 #include "engine/scene/scene.h"
 #include "models/replication/causal_store/internal.h"
 #include "models/replication/causal_store/run.h"
@@ -24,6 +23,11 @@ static inline dlab_causal_store_series_row *row_now(const dlab_causal_store_driv
                                                     const dlab_world *world)
 {
     return driver->series != NULL ? dlab_causal_store_series_now(driver->series, world) : NULL;
+}
+
+static inline bool is_measured(const dlab_causal_store_driver *driver, int64_t time)
+{
+    return time >= driver->from && time <= driver->until;
 }
 
 /* --- Capacities */
@@ -76,7 +80,7 @@ static uint32_t pick_idle_user(dlab_causal_store_driver *driver, const dlab_worl
         if (!driver->people[user].busy && driver->people[user].page == 0) return user;
         user = user + sites < driver->store->size.users ? user + sites : site;
     }
-    driver->metrics->turned_away += dlab_world_now(world) >= driver->from;
+    driver->metrics->turned_away += is_measured(driver, dlab_world_now(world));
     return DLAB_NO_NODE;
 }
 
@@ -256,7 +260,7 @@ static int take_page(dlab_causal_store_driver *driver, dlab_world *world, uint32
         return dlab_world_at(world, dlab_world_later(world, gap), EVENT_READ_ON, 0, user, 0);
     }
     const uint32_t answers = person->seen >> 1;
-    if (answers != 0 && dlab_world_now(world) >= driver->from)
+    if (answers != 0 && is_measured(driver, dlab_world_now(world)))
         dlab_ratio_add(&driver->metrics->orphans, (answers & ~person->there) != 0, 1);
     person->page = 0;
     return DLAB_OK;
@@ -295,7 +299,7 @@ static void count_order(dlab_causal_store_driver *driver, dlab_world *world,
     if (post->place == 0 || (post->wrote >> site & 1) != 0) return;
     dlab_causal_store_series_row *row = row_now(driver, world);
     if (row != NULL) dlab_ratio_add(&row->overtaken, early, 1);
-    if (post->at < driver->from) return;
+    if (!is_measured(driver, post->at)) return;
     dlab_ratio_add(&driver->metrics->overtaken, early, 1);
     dlab_ratio_add(&driver->metrics->held_back, post->held >> site & 1, 1);
 }
@@ -311,7 +315,9 @@ static __attribute__((noinline)) int record_shown(dlab_causal_store_driver *driv
         post->at = dlab_world_now(world);
         post->version = message_version(shown);
         post->first = first_needed(driver, world, post, site);
-    } else if (post->at >= driver->from) {
+        if (is_measured(driver, post->at)) driver->lacking += driver->store->sites - 1;
+    } else if (is_measured(driver, post->at)) {
+        driver->lacking--;
         dlab_histogram_block_add(&driver->visibility, &driver->metrics->visibility,
                                  dlab_world_now(world) - post->at);
         dlab_histogram_block_add(&driver->buffering, &driver->metrics->buffering, driver->released);
@@ -417,10 +423,23 @@ bool dlab_causal_store_driver_after(void *arg, dlab_world *world)
     return driver->ctx->err.code != DLAB_OK;
 }
 
+int dlab_causal_store_driver_heal(void *arg, dlab_world *world)
+{
+    ((dlab_causal_store_driver *)arg)->healed_at = dlab_world_now(world);
+    return DLAB_OK;
+}
+
+uint64_t dlab_causal_store_driver_lacking(void *arg, const dlab_world *world)
+{
+    const dlab_causal_store_driver *driver = arg;
+    (void)world;
+    return driver->lacking > 0 ? (uint64_t)driver->lacking : 0;
+}
+
 uint64_t dlab_causal_store_driver_recovered(void *arg, const dlab_world *world)
 {
     const dlab_causal_store_driver *driver = arg;
-    return world->faults.begun > 0 && dlab_world_now(world) > driver->until && !driver->fails_late;
+    return world->faults.begun > 0 && dlab_world_now(world) > driver->healed_at && !driver->fails_late;
 }
 
 int dlab_causal_store_driver_event(void *arg, dlab_world *world, const dlab_event *event)
@@ -475,22 +494,6 @@ int dlab_causal_store_driver_begin(void *arg, dlab_world *world)
     return driver->params->arrival_rate > 0 ? dlab_world_at(world, 0, EVENT_POST, 0, 0, 0) : DLAB_OK;
 }
 
-/* Warn if a large backlog is left at the end of the run. Every measured message should become visible at
- * every other site; the backlog is the copies that have not. */
-static void account_for_backlog(const dlab_causal_store_driver *driver)
-{
-    double due = 0;
-    for (uint32_t value = 1; value <= driver->values; value++)
-        if (driver->messages[value].version != 0 && driver->messages[value].at >= driver->from)
-            due += driver->store->sites - 1;
-    dlab_account_for_backlog(driver->ctx,
-                             &(dlab_final_backlog){ .open = due - (double)driver->metrics->visibility.count,
-                                                    .total = due,
-                                                    .what = "copies of messages were not yet visible",
-                                                    .times = "visibility",
-                                                    .parameter = "heal_time" });
-}
-
 /* Convergence is checked only if every site has every write: then all must hold the same values. */
 void dlab_causal_store_driver_end(dlab_causal_store_driver *driver, dlab_world *world)
 {
@@ -509,5 +512,4 @@ void dlab_causal_store_driver_end(dlab_causal_store_driver *driver, dlab_world *
     }
     if (drained && !same) dlab_world_break(world, DLAB_CAUSAL_STORE_CONVERGED);
     driver->metrics->dependency_bytes = (dlab_ratio){ bytes, writes };
-    if (!drained) account_for_backlog(driver);
 }

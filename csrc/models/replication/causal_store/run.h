@@ -74,6 +74,8 @@ typedef struct dlab_causal_store_driver {
     dlab_client_watch *monitor;
     double delay; /* s, mean */
     int64_t from, until;
+    int64_t healed_at; /* ns: when the faults ended; DLAB_NEVER before */
+    int64_t lacking;   /* copies of measured messages that are not visible yet */
     dlab_ctx *ctx;
     dlab_sampler think_time, read_gap;
     dlab_purpose purpose; /* of the random streams */
@@ -84,7 +86,7 @@ typedef struct dlab_causal_store_driver {
     uint32_t values, conversation_count, messages_max, conversations_max;
     int64_t released;   /* ns: the hold-back time of the write that a site is about to apply */
     bool guarantees;    /* with these settings, no site may show a reply before the message that it answers */
-    bool fails_late;    /* an operation that began after `until` timed out */
+    bool fails_late;    /* an operation that began after `healed_at` timed out */
     bool reads_at_once; /* users never wait, and nothing observes single events */
     uint32_t has_asked; /* 1 if the last request of this event is a read */
     dlab_causal_store_series *series; /* NULL if the series is not wanted */
@@ -102,6 +104,8 @@ int dlab_causal_store_driver_open(dlab_causal_store_driver *driver, dlab_ctx *ct
 int dlab_causal_store_driver_begin(void *arg, dlab_world *world);
 int dlab_causal_store_driver_output(void *arg, dlab_world *world, uint32_t node, const dlab_output *output);
 int dlab_causal_store_driver_event(void *arg, dlab_world *world, const dlab_event *event);
+int dlab_causal_store_driver_heal(void *arg, dlab_world *world);
+uint64_t dlab_causal_store_driver_lacking(void *arg, const dlab_world *world);
 bool dlab_causal_store_driver_after(void *arg, dlab_world *world); /* only with a series */
 
 /* The trial's `after` hook when `reads_at_once` is set. If the only thing due now is a user's read of one

@@ -9,7 +9,6 @@
 #include <distlab/trial.h>
 #include <distlab/vocabulary.h>
 
-#include "engine/frame/unfinished.h"
 #include "engine/scene/scene.h"
 #include "models/replication/crdt_replica/monitor.h"
 
@@ -60,11 +59,10 @@ static const dlab_field param_fields[] = {
     DLAB_GROUP(params, clocks, dlab_clock_fields, .group = "Clocks"),
     DLAB_GROUP(params, rates, dlab_fault_rate_fields),
     DLAB_FIELD(params, faults, DLAB_FAULTS_FIELD),
-    DLAB_FIELD(params, heal_time, DLAB_SIMULATED, .dflt = 30, .low = 0, .high = 60, .group = "Run",
-               .label = "Fault-free time at the end",
-               .doc =
-                   "Longest simulated time after the last operation, without faults, in which the replicas "
-                   "become equal."),
+    DLAB_FIELD(params, heal_time, DLAB_SIMULATED, .dflt = INFINITY, DLAB_OFF(INFINITY), .low = 0, .high = 60,
+               .group = "Run", .label = "Fault-free time at the end",
+               .doc = "Simulated time after the last operation, without faults, in which the replicas become "
+                      "equal. None: 30 s, or as long as they need."),
     DLAB_FIELD(params, stop_on_violation, .dflt = 1,
                .doc = "End the run at the first violation of an invariant."),
     DLAB_BUG_FIELD,
@@ -99,6 +97,10 @@ static const dlab_field metric_fields[] = {
     DLAB_END,
 };
 
+static const double USUAL_HEAL_TIME = 30; /* s */
+/* A replica may choose peers that have nothing new for this many rounds. */
+static const double ROUNDS_PER_WAIT = 10;
+
 static dlab_trial_params trial_params_of(const params *settings)
 {
     dlab_network network = settings->network;
@@ -108,7 +110,8 @@ static dlab_trial_params trial_params_of(const params *settings)
                                 .clocks = settings->clocks,
                                 .rates = settings->rates,
                                 .faults = settings->faults,
-                                .heal_time = settings->heal_time,
+                                .heal_time =
+                                    isinf(settings->heal_time) ? USUAL_HEAL_TIME : settings->heal_time,
                                 .stop_on_violation = settings->stop_on_violation };
 }
 
@@ -127,17 +130,6 @@ static int64_t stranded_stock(const dlab_crdt_monitor *monitor)
     const int64_t left =
         monitor->taken < monitor->system->params.stock ? monitor->system->params.stock - monitor->taken : 0;
     return left < monitor->refused ? left : monitor->refused;
-}
-
-/* Say why convergence_time is NaN, unless a violation or the warning about loss = 1 explains it. */
-static void account_for_divergence(const params *settings, const metrics *measured, dlab_ctx *ctx)
-{
-    const bool is_explained = measured->invariants.violations > 0 || settings->network.loss == 1;
-    if (!isnan(measured->seen.convergence_time) || is_explained || dlab_is_inner_run(ctx)) return;
-    dlab_happened(ctx, "heal_time", 1,
-                  "some replicas still lacked operations when a run ended, so convergence_time is NaN and "
-                  "the other results describe replicas that differ: raise heal_time = %g s",
-                  settings->heal_time);
 }
 
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
@@ -166,14 +158,13 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                          .on_output = dlab_crdt_monitor_output,
                          .on_event = dlab_crdt_monitor_event,
                          .after = dlab_crdt_monitor_after,
-                         .parks_timers = true };
+                         .parks_timers = true,
+                         .lacking = isinf(settings->heal_time) ? dlab_crdt_monitor_lacking : NULL,
+                         .longest_wait = ROUNDS_PER_WAIT * settings->data.propagation_interval };
     int code = dlab_trial_run(&trial, ctx);
     if (code == DLAB_OK) code = dlab_crdt_monitor_end(&monitor, &trial.world);
     measured->stranded = stranded_stock(&monitor);
-    code = dlab_trial_close(&trial, code);
-    if (code != DLAB_OK) return code;
-    account_for_divergence(settings, measured, ctx);
-    return ctx->err.code;
+    return dlab_trial_close(&trial, code);
 }
 
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
@@ -231,7 +222,7 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
                  adds = 1 - users->remove_fraction;
     const double settling =
         4 * (settings->data.propagation_interval + dlab_distribution_mean(&settings->delay, ctx->pool));
-    const bool settles = settings->delay.kind == DLAB_DIST_CONSTANT && settings->heal_time > settling;
+    const bool settles = settings->delay.kind == DLAB_DIST_CONSTANT && trial_params.heal_time > settling;
     double entries = NAN, each = NAN;
     values[0] = values[1] = NAN;
     if (!dlab_assume(
@@ -315,7 +306,7 @@ const dlab_model dlab_replication_crdt_replica = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "replication.crdt_replica",
-    .results_version = 1,
+    .results_version = 2,
     .headline = "x=ops:10:1000 y=metadata_bytes by=type:pn_counter|or_set|rga",
     .failures = "violations lost_adds oversold stranded",
     .essentials = "type propagation replicas ops remove_fraction gc",

@@ -228,6 +228,24 @@ bool dlab_crdt_monitor_after(void *arg, dlab_world *world)
     return false;
 }
 
+uint64_t dlab_crdt_monitor_lacking(void *arg, const dlab_world *world)
+{
+    const dlab_crdt_monitor *monitor = arg;
+    const uint32_t replicas = monitor->system->replicas;
+    uint64_t lacking = 0;
+    if (!isnan(monitor->metrics->convergence_time)) return 0;
+    for (uint32_t origin = 0; origin < replicas; origin++) {
+        uint64_t most = 0, sum = 0;
+        for (uint32_t replica = 0; replica < replicas; replica++) {
+            const uint32_t seen = ((const dlab_crdt *)dlab_world_state(world, replica))->seen[origin];
+            sum += seen;
+            if (seen > most) most = seen;
+        }
+        lacking += most * replicas - sum;
+    }
+    return lacking;
+}
+
 /* --- Lost operations */
 
 static int by_element(const void *a_, const void *b_)

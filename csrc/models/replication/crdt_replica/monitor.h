@@ -60,6 +60,7 @@ int dlab_crdt_monitor_begin(void *arg, dlab_world *world);
 int dlab_crdt_monitor_event(void *arg, dlab_world *world, const dlab_event *event);
 int dlab_crdt_monitor_output(void *arg, dlab_world *world, uint32_t node, const dlab_output *output);
 bool dlab_crdt_monitor_after(void *arg, dlab_world *world);
+uint64_t dlab_crdt_monitor_lacking(void *arg, const dlab_world *world);
 
 /* Fill in the metrics at the end. */
 int dlab_crdt_monitor_end(dlab_crdt_monitor *monitor, dlab_world *world);

@@ -28,6 +28,7 @@ typedef struct calm_message {
 typedef struct calm_run {
     dlab_delay_queue lanes[LANES + 1]; /* lanes[WORLD] uses only its member `first` */
     int64_t delay_ns[SERVER_LINKS + 1];
+    int64_t until; /* later events are left to the world, which goes on with them */
     dlab_world *world;
     const dlab_leader_follower_store *store;
     dlab_input in;
@@ -49,14 +50,14 @@ DLAB_ALWAYS_INLINE size_t item_size(uint32_t k)
     return k <= SERVER_LINKS ? sizeof(calm_message) : sizeof(calm_event);
 }
 
-/* Add an event to lane k and return its slot. Return NULL if the lane is full, or if inserting it would move
- * more than LANE_REACH later events. */
+/* Add an event to lane k and return its slot. Return NULL if it is after `until`, if the lane is full, or if
+ * inserting it would move more than LANE_REACH later events. */
 DLAB_ALWAYS_INLINE void *add_event(calm_run *calm, uint32_t k, int64_t at, uint32_t node)
 {
     dlab_delay_queue *lane = &calm->lanes[k];
     const size_t size = item_size(k);
     const bool varies = k == REPLAYS || k == PAUSES;
-    if (dlab_delay_is_full(lane)) return NULL;
+    if (at > calm->until || dlab_delay_is_full(lane)) return NULL;
     if (varies && !dlab_delay_reaches(lane, size, (uint64_t)at, LANE_REACH)) return NULL;
     const dlab_due due = { .time = (uint64_t)at,
                            .word = ++calm->world->scheduler.sequence << DLAB_SLOT_BITS };
@@ -284,7 +285,7 @@ int dlab_leader_follower_store_run_calm(dlab_leader_follower_store_driver *drive
                           reads * dlab_distribution_mean(&store->params.read_gap, world->ctx->pool);
     const int64_t client_ns = delay_from_leader(world, store->servers),
                   server_ns = delay_from_leader(world, 1);
-    calm_run calm = { .world = world, .store = store };
+    calm_run calm = { .until = driver->until, .world = world, .store = store };
     calm.delay_ns[CLIENT_LINKS] = client_ns;
     calm.delay_ns[SERVER_LINKS] = server_ns;
     if (open_lane(&calm, CLIENT_LINKS, sessions * 2 * (1 + reads), dlab_seconds(client_ns)) ||

@@ -76,8 +76,8 @@ static const dlab_field param_fields[] = {
                .doc = "Simulated time before measurements start."),
     DLAB_FIELD(params, heal_time, DLAB_SIMULATED, .dflt = 0, .low = 0, .high = 30,
                .label = "Fault-free time at the end",
-               .doc = "Simulated time without faults after duration. It is not measured, but shows which "
-                      "writes are lost. 0: no such phase."),
+               .doc = "Simulated time without faults after duration. It is not measured, but shows "
+                      "whether the store recovers. 0: no such phase."),
     DLAB_FIELD(params, check_history, .dflt = 0, .label = "History check",
                .doc = "Check whether the history that sessions saw is linearizable."),
     DLAB_BUG_FIELD,
@@ -193,6 +193,12 @@ static int open_store(const params *p, dlab_leader_follower_store *c, dlab_sampl
     return dlab_leader_follower_store_hold_reads(c, ctx);
 }
 
+/* The time, in s, until the followers begin to replace a leader that has failed. */
+static double failover_time(const params *p)
+{
+    return fmax(p->store.failover_timeout, p->timing.reconnect_interval) + p->store.heartbeat_interval;
+}
+
 typedef struct run_state { /* the trial's `arg`; the driver's hooks rely on the driver being first */
     dlab_leader_follower_store_component component;
     const params *params;
@@ -210,6 +216,13 @@ static int begin(void *arg, dlab_world *world)
     dlab_leader_follower_store_driver_count_directly(&run->component.driver, run->trial);
     if (run->calm) return dlab_leader_follower_store_run_calm(&run->component.driver, world);
     return dlab_leader_follower_store_driver_begin(&run->component.driver, world);
+}
+
+static int heal(void *arg, dlab_world *world)
+{
+    run_state *run = arg;
+    return dlab_leader_follower_store_driver_heal(&run->component.driver, world,
+                                                  dlab_ns(run->params->heal_time));
 }
 
 static void account_for_stall(const params *p, dlab_ctx *ctx)
@@ -249,7 +262,7 @@ static int run_trial(const params *p, metrics *measured, dlab_ctx *ctx)
                                                    .metrics = &measured->store,
                                                    .from = dlab_ns(p->warmup),
                                                    .healed_at = dlab_ns(p->duration),
-                                                   .until = dlab_ns(p->duration + p->heal_time) };
+                                                   .until = dlab_ns(p->duration) };
     if (dlab_leader_follower_store_driver_open(driver, ctx)) return ctx->err.code;
     dlab_trial trial = { .params = &trial_params,
                          .core = &core,
@@ -274,6 +287,9 @@ static int run_trial(const params *p, metrics *measured, dlab_ctx *ctx)
                          .on_output = dlab_leader_follower_store_driver_output,
                          .on_event = dlab_leader_follower_store_driver_event,
                          .after = c.keeps_leader ? NULL : dlab_leader_follower_store_driver_after,
+                         .heal = heal,
+                         .open = dlab_leader_follower_store_driver_failing_over,
+                         .longest_wait = failover_time(p),
                          .done = dlab_leader_follower_store_driver_recovered,
                          .parks_timers = !run.calm,
                          .measured = dlab_leader_follower_store_driver_measured };
@@ -327,8 +343,7 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
     const dlab_leader_follower_store_params *store = &p->store;
     const dlab_fault_rates *r = &p->rates;
     const bool faults = p->faults.count > 0 || r->crash_rate + r->partition_rate + r->pause_rate > 0;
-    const double failover = fmax(store->failover_timeout, p->timing.reconnect_interval) +
-                            store->heartbeat_interval + store->op_timeout;
+    const double failover = failover_time(p) + store->op_timeout;
     dlab_warn_of_warmup(p->warmup, p->duration, to);
     dlab_leader_follower_store_warn_of_lag(store, p->driver.write_rate, p->warmup, p->duration, pool, to);
     const bool fails_over = store->failover != DLAB_LEADER_FOLLOWER_STORE_FAILOVER_NONE;

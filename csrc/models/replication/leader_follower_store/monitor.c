@@ -224,11 +224,11 @@ static inline void count_answer(dlab_leader_follower_store_driver *driver, int64
         client_monitor->known[session->key] = returned;
     client_monitor->invoked[client] = DLAB_NEVER;
     client_monitor->so_far.served++;
-    if (now < client_monitor->from || now > client_monitor->until) return;
-    client_monitor->answered++;
+    client_monitor->answered += now >= client_monitor->from && now <= client_monitor->until;
+    if (!dlab_client_watch_measures(client_monitor, begun)) return;
+    client_monitor->succeeded++;
     if (reads && known_at_start.value != 0)
         dlab_ratio_add(&client_monitor->staleness->stale_fraction, is_newer(known_at_start, returned), 1);
-    if (begun < client_monitor->from) return;
     dlab_histogram_block_add(&driver->latencies, client_monitor->latency, now - begun);
     dlab_histogram_block_add(reads ? &driver->read_latencies : &driver->write_latencies,
                              reads ? client_monitor->read_latency : client_monitor->write_latency,
@@ -403,7 +403,16 @@ static bool awaits_failover(const dlab_leader_follower_store_driver *driver, con
     return missing >= store->majority || (alone && missing == store->servers - 1);
 }
 
-/* Warn if the run ends before a failover is complete. A leader that failed shortly before the end would seem
+uint64_t dlab_leader_follower_store_driver_failing_over(void *arg, const dlab_world *world)
+{
+    const dlab_leader_follower_store_driver *driver = arg;
+    return world->faults.begun > 0 &&
+           driver->store->params.failover != DLAB_LEADER_FOLLOWER_STORE_FAILOVER_NONE &&
+           awaits_failover(driver, world);
+}
+
+/* Warn if the measurement ends before a failover is complete. Only a store that runs alone follows it to its
+ * end. In a component, a leader that failed shortly before the end would seem
  * to have lost no writes, because its log is still the true log. */
 static void warn_of_pending_failover(const dlab_leader_follower_store_driver *driver, const dlab_world *world)
 {
@@ -424,7 +433,7 @@ static void warn_of_pending_failover(const dlab_leader_follower_store_driver *dr
     for (uint32_t k = held_by(driver, world, driver->leader); k > copied; k--)
         at_risk += driver->true_log[k] != 0 &&
                    driver->writes[driver->true_log[k]].state == LEADER_FOLLOWER_ACKNOWLEDGED;
-    dlab_happened(driver->ctx, "failover", survivors > 0 && at_risk > 0,
+    dlab_happened(driver->ctx, "failover", driver->ctx->port != NULL && survivors > 0 && at_risk > 0,
                   "the measured time ends before a failover, so lost may leave out acknowledged writes that "
                   "no possible successor has (%u): measure for longer after the fault",
                   at_risk);

@@ -6,6 +6,7 @@
 #include <math.h>
 
 #include "engine/base/distribution_internal.h"
+#include "engine/scene/scene.h"
 #include "models/replication/leader_follower_store/calm.h"
 #include "models/replication/leader_follower_store/costs.h"
 #include "models/replication/leader_follower_store/internal.h"
@@ -198,6 +199,14 @@ static int plan_sessions(dlab_leader_follower_store_driver *driver, dlab_world *
     return dlab_world_at(world, driver->arrives_at, EVENT_ARRIVALS, 0, 0, 0);
 }
 
+int dlab_leader_follower_store_driver_heal(dlab_leader_follower_store_driver *driver, dlab_world *world,
+                                           int64_t heal_time)
+{
+    driver->healed_at = driver->arrives_at = dlab_world_now(world);
+    driver->until = driver->healed_at + heal_time;
+    return plan_sessions(driver, world);
+}
+
 const dlab_client *dlab_leader_follower_store_driver_speaker(void *arg, const dlab_world *world,
                                                              uint32_t node, const dlab_output *note,
                                                              uint32_t *client)
@@ -296,12 +305,12 @@ static uint32_t most_advanced(const dlab_leader_follower_store_driver *driver, c
     return found;
 }
 
-/* Return the newest epoch that any server knows. A leader that has lost its disk must begin a higher one, or
+/* Return the newest epoch that any server knows or has led. A leader that has lost its disk must begin a higher one, or
  * followers would mistake their old entries for its new ones. */
-static uint32_t newest_epoch(const dlab_leader_follower_store *store, const dlab_world *world)
+static uint32_t newest_epoch(const dlab_leader_follower_store_driver *driver, const dlab_world *world)
 {
-    uint32_t newest = 0;
-    for (uint32_t i = 0; i < store->servers; i++) {
+    uint32_t newest = driver->epoch;
+    for (uint32_t i = 0; i < driver->store->servers; i++) {
         const leader_follower_hard *hard = dlab_world_state(world, i);
         if (hard->epoch > newest) newest = hard->epoch;
     }
@@ -322,7 +331,7 @@ static int supervise(dlab_leader_follower_store_driver *driver, dlab_world *worl
         chosen = most_advanced(driver, world);
     if (chosen != DLAB_NO_NODE &&
         dlab_world_request(world, chosen, now, 0, DLAB_LEADER_FOLLOWER_STORE_PROMOTE,
-                           newest_epoch(store, world), 0))
+                           newest_epoch(driver, world), 0))
         return driver->ctx->err.code;
     return dlab_world_at(world, dlab_world_later(world, store->beat_ns), EVENT_SUPERVISE, 0, 0, 0);
 }

@@ -142,7 +142,12 @@ int dlab_leader_follower_store_driver_open(dlab_leader_follower_store_driver *dr
 int dlab_leader_follower_store_read_operations(dlab_leader_follower_store_driver *driver, int64_t now,
                                                bool is_last);
 
+/* The faults end now. Let sessions begin again for `heal_time` ns. */
+int dlab_leader_follower_store_driver_heal(dlab_leader_follower_store_driver *driver, dlab_world *world,
+                                           int64_t heal_time);
+
 /* Hooks for the trial (distlab/trial.h) and its dlab_client_watch. */
+uint64_t dlab_leader_follower_store_driver_failing_over(void *arg, const dlab_world *world);
 int dlab_leader_follower_store_driver_begin(void *arg, dlab_world *world);
 int dlab_leader_follower_store_driver_output(void *arg, dlab_world *world, uint32_t node,
                                              const dlab_output *output);

@@ -466,6 +466,7 @@ const dlab_model dlab_replication_leaderless_quorum_kv = {
              "read_repair=none replica_timeout=none hint_ttl=0 anti_entropy=none timeouts=0 operations=3",
     .recipes = recipes,
     .adapter = &adapter,
+    .load = { .rates = "client_rate", .when = "client_rate" },
     .results_version = 3,
     .course = "replicas.divergent replicas.hints",
     .shared_words = DLAB_SHARED_WORDS(DLAB_ALIAS("timeout", "op_timeout")),

@@ -197,6 +197,12 @@ static uint32_t age_class_of(const dlab_leaderless_quorum_kv_monitor *monitor, i
     return i;
 }
 
+/* Was the client's operation due after the measurement? */
+static bool is_late(const dlab_leaderless_quorum_kv_monitor *monitor, uint32_t client)
+{
+    return monitor->over && monitor->trial->watch.invoked[client] > monitor->trial->watch.until;
+}
+
 static void count_read(dlab_leaderless_quorum_kv_monitor *monitor, const dlab_world *world, uint32_t key,
                        uint32_t client, const answer *reply)
 {
@@ -210,7 +216,7 @@ static void count_read(dlab_leaderless_quorum_kv_monitor *monitor, const dlab_wo
         monitor->undone[key] = last->version;
         monitor->m->resurrected++;
     }
-    if (monitor->over) return;
+    if (is_late(monitor, client)) return;
     if (dlab_recording(monitor->ctx) && stale)
         dlab_leaderless_quorum_kv_show_stale(world, client, key, reply->value, last->value);
     dlab_ratio_add(&monitor->m->stale_fraction, stale, 1);
@@ -220,7 +226,7 @@ static void count_read(dlab_leaderless_quorum_kv_monitor *monitor, const dlab_wo
     monitor->fresh[age] += !stale;
 }
 
-static void count_siblings(dlab_leaderless_quorum_kv_monitor *monitor, dlab_world *world,
+static void count_siblings(dlab_leaderless_quorum_kv_monitor *monitor, dlab_world *world, uint32_t client,
                            const leaderless_reader *reader)
 {
     const int32_t policy = monitor->kv->p.siblings_policy;
@@ -229,7 +235,7 @@ static void count_siblings(dlab_leaderless_quorum_kv_monitor *monitor, dlab_worl
     if (reader->siblings == 0) return;
     if (exact && !monitor->forgets && reader->stale > 0)
         dlab_world_break(world, DLAB_LEADERLESS_QUORUM_KV_VERSIONS_EXACT);
-    if (monitor->over) return;
+    if (is_late(monitor, client)) return;
     dlab_histogram_record(&monitor->m->siblings, reader->siblings);
     monitor->m->false_siblings.num += reader->stale;
     monitor->m->false_siblings.den += reader->siblings;
@@ -239,7 +245,7 @@ static void count_siblings(dlab_leaderless_quorum_kv_monitor *monitor, dlab_worl
 static int remember_acknowledged(dlab_leaderless_quorum_kv_monitor *monitor, uint32_t key,
                                  const dlab_leaderless_quorum_kv_write *write)
 {
-    if (monitor->last == NULL || write->time < monitor->from || monitor->over) return DLAB_OK;
+    if (monitor->last == NULL || write->time < monitor->from) return DLAB_OK;
     const leaderless_acked_write row = { .version = write->version,
                                          .value = write->value,
                                          .before = monitor->last[key] };
@@ -298,7 +304,7 @@ static int record_reply(dlab_leaderless_quorum_kv_monitor *monitor, dlab_world *
                            .seen = seen };
     dlab_leaderless_quorum_kv_write *newest = &monitor->newest[client_state->key];
     const bool measured = now >= monitor->from;
-    if (measured && seen != NULL) count_siblings(monitor, world, reader);
+    if (measured && seen != NULL) count_siblings(monitor, world, client, reader);
     if (client_state->kind == DLAB_CLIENT_READ) {
         if (measured) count_read(monitor, world, client_state->key, client, &reply);
         if (dlab_recording(monitor->ctx))
@@ -316,9 +322,9 @@ static int record_reply(dlab_leaderless_quorum_kv_monitor *monitor, dlab_world *
     if (dlab_recording(monitor->ctx)) dlab_leaderless_quorum_kv_show_reply(monitor, world, client, "saved");
     if (add_to_chain(monitor, client_state->key, &write)) return monitor->ctx->err.code;
     if (seen != NULL || !misses(&reply, &monitor->newest_at_start[client]))
-        return remember_acknowledged(monitor, client_state->key, &write);
+        return is_late(monitor, client) ? DLAB_OK : remember_acknowledged(monitor, client_state->key, &write);
     /* A write acknowledged before this one began has a newer version, so this one is lost. */
-    monitor->m->lost += measured && !monitor->over;
+    monitor->m->lost += measured && !is_late(monitor, client);
     dlab_trial_undo(monitor->trial, write.value);
     return DLAB_OK;
 }

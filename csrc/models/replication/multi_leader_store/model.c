@@ -12,6 +12,7 @@
 #include <distlab/trial.h>
 
 #include "engine/frame/too_large.h"
+#include "engine/protocol/trial_following.h"
 #include "engine/protocol/warmup.h"
 #include "engine/scene/scene.h"
 #include "engine/sim/sites.h"
@@ -107,10 +108,10 @@ static const dlab_field param_fields[] = {
                .doc =
                    "Simulated time before measurements start. Conflicts and lost writes are counted from the "
                    "beginning."),
-    DLAB_FIELD(params, heal_time, DLAB_SIMULATED, .dflt = 10, .low = 0, .high = 30,
+    DLAB_FIELD(params, heal_time, DLAB_SIMULATED, .dflt = INFINITY, DLAB_OFF(INFINITY), .low = 0, .high = 30,
                .label = "Fault-free time at the end",
                .doc = "Longest simulated time after duration, without writes and faults, in which the sites "
-                      "become equal."),
+                      "become equal. None: as long as they need."),
     DLAB_FIELD(params, sample_interval, DLAB_TIMER, .dflt = 0.5, DLAB_OFF(INFINITY), .low = 0.1, .high = 10,
                .doc = "Time between looks at all sites, for divergent_fraction and the output table sites. "
                       "None: never."),
@@ -217,11 +218,26 @@ static int begin(void *arg, dlab_world *world)
                          : DLAB_OK;
 }
 
+/* End the run as soon as every site has every write, and no measured request is open. */
+static bool has_converged(void *arg, dlab_world *world)
+{
+    run_state *running = arg;
+    return dlab_multi_leader_store_monitor_converges(&running->monitor, world) &&
+           !dlab_trial_has_open_requests(running->trial);
+}
+
 static int heal(void *arg, dlab_world *world)
 {
-    (void)world;
-    ((run_state *)arg)->trial->after = dlab_multi_leader_store_monitor_after;
+    run_state *running = arg;
+    running->monitor.healed_at = dlab_world_now(world);
+    running->trial->after = has_converged;
     return DLAB_OK;
+}
+
+static uint64_t count_travelling(void *arg, const dlab_world *world)
+{
+    (void)world;
+    return ((const run_state *)arg)->monitor.travelling;
 }
 
 /* Return an upper bound on the number of keys that a run writes. It is the expected number of writes if
@@ -306,10 +322,13 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                          .on_output = dlab_multi_leader_store_monitor_output,
                          .on_event = dlab_multi_leader_store_monitor_event,
                          .heal = heal,
+                         .lacking = isinf(settings->heal_time) ? count_travelling : NULL,
+                         .longest_wait = settings->store.site_timeout,
                          .parks_timers = !running.calm,
                          .sparse_links = true,
                          .measured = dlab_multi_leader_store_monitor_measured };
     running.trial = &trial;
+    running.monitor.watch = &trial.watch;
     int code = dlab_trial_run(&trial, ctx);
     if (code == DLAB_OK) code = dlab_multi_leader_store_monitor_end(&running.monitor);
     dlab_multi_leader_store_monitor_close(&running.monitor);

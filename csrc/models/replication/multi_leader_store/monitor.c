@@ -3,7 +3,6 @@
 
 #include <distlab/vocabulary.h>
 
-#include "engine/frame/unfinished.h"
 #include "engine/protocol/trial_series.h"
 #include "models/replication/multi_leader_store/internal.h"
 
@@ -32,9 +31,8 @@ const dlab_field dlab_multi_leader_store_metric_fields[] = {
     METRIC(divergent_fraction, DLAB_MEASURED_SHARE, .label = "Share of divergent keys",
            .doc = "Fraction of keys whose sites show different values, over time."),
     METRIC(convergence_time, DLAB_MEASURED_TIME,
-           .doc =
-               "Time from the end of all writes and faults until all sites are equal. NaN if heal_time was "
-               "too short."),
+           .doc = "Time from the end of all writes and faults until all sites are equal. NaN if they do not "
+                  "become equal within heal_time."),
     METRIC(siblings, .max = INFINITY, .label = "Values per read",
            .doc = "Number of different values that a read returns."),
     DLAB_END,
@@ -261,9 +259,11 @@ static void count_reply(dlab_multi_leader_store_monitor *monitor, const dlab_wor
     const dlab_client *client = dlab_world_state(world, node);
     const bool is_completed = note == DLAB_MULTI_LEADER_STORE_NOTE_ANSWERED && !client->failed;
     monitor->completed_since_sample += is_completed;
-    if (dlab_world_now(world) < monitor->from || monitor->over) return;
+    if (note == DLAB_MULTI_LEADER_STORE_NOTE_INVOKE ||
+        !dlab_client_watch_measures(monitor->watch, monitor->watch->invoked[node - monitor->store->sites]))
+        return;
     if (is_completed) site->completed++;
-    else if (note != DLAB_MULTI_LEADER_STORE_NOTE_INVOKE) site->failed++;
+    else site->failed++;
 }
 
 int dlab_multi_leader_store_monitor_output(void *monitor, dlab_world *world, uint32_t node,
@@ -358,13 +358,17 @@ static void compare_all(const dlab_multi_leader_store_monitor *monitor, dlab_wor
     }
 }
 
-bool dlab_multi_leader_store_monitor_after(void *monitor, dlab_world *world)
+bool dlab_multi_leader_store_monitor_converges(dlab_multi_leader_store_monitor *monitor, dlab_world *world)
 {
-    dlab_multi_leader_store_monitor *self = monitor;
     const int64_t now = dlab_world_now(world);
-    if (now <= self->until || self->travelling > 0) return false;
-    self->metrics->convergence_time = dlab_seconds(now - self->until);
-    compare_all(self, world);
+    double *time = &monitor->metrics->convergence_time;
+    if (now <= monitor->healed_at || monitor->travelling > 0) {
+        *time = NAN; /* a write that was sent before the end may be accepted after it */
+        return false;
+    }
+    if (!isnan(*time)) return true;
+    *time = dlab_seconds(now - monitor->healed_at);
+    compare_all(monitor, world);
     return true;
 }
 
@@ -399,11 +403,5 @@ int dlab_multi_leader_store_monitor_end(dlab_multi_leader_store_monitor *monitor
         if (dlab_emit(monitor->ctx, DLAB_MULTI_LEADER_STORE_AVAILABILITY_TABLE, &monitor->by_site[site]))
             return monitor->ctx->err.code;
     }
-    if (count_lost(monitor)) return monitor->ctx->err.code;
-    dlab_account_for_backlog(monitor->ctx, &(dlab_final_backlog){ .open = (double)monitor->travelling,
-                                                                  .total = (double)monitor->metrics->writes,
-                                                                  .what = "writes had not reached every site",
-                                                                  .times = "lag at the sites that lack them",
-                                                                  .parameter = "heal_time" });
-    return monitor->ctx->err.code;
+    return count_lost(monitor);
 }

@@ -58,6 +58,8 @@ typedef struct dlab_multi_leader_store_written {
 
 typedef struct dlab_multi_leader_store_monitor {
     const dlab_multi_leader_store *store;
+    const dlab_client_watch *watch; /* of the trial */
+    int64_t healed_at;              /* ns: when the faults ended */
     dlab_multi_leader_store_metrics *metrics;
     double sample_interval;
     int64_t from, until;   /* ns: when measurement begins; when clients stop writing */
@@ -85,8 +87,8 @@ int dlab_multi_leader_store_monitor_output(void *monitor, dlab_world *world, uin
                                            const dlab_output *output);
 int dlab_multi_leader_store_monitor_event(void *monitor, dlab_world *world, const dlab_event *event);
 
-/* The hook `after` for heal_time: it ends the run as soon as every site has every write. */
-bool dlab_multi_leader_store_monitor_after(void *monitor, dlab_world *world);
+/* Does every site have every write? Call it after each event once the faults have ended. */
+bool dlab_multi_leader_store_monitor_converges(dlab_multi_leader_store_monitor *monitor, dlab_world *world);
 
 /* At the end of the run, emit the table `availability` and count the lost writes. */
 int dlab_multi_leader_store_monitor_end(dlab_multi_leader_store_monitor *monitor);

@@ -5,6 +5,9 @@
 
 typedef dlab_multi_leader_settings params;
 
+/* s; with heal_time = None, progress is checked after this time, and the run goes on if sites still differ. */
+static const double USUAL_HEAL_TIME = 10;
+
 dlab_trial_params dlab_multi_leader_store_trial_params(const params *settings)
 {
     /* A counter returns values that nobody wrote, so its history cannot be checked. */
@@ -17,7 +20,8 @@ dlab_trial_params dlab_multi_leader_store_trial_params(const params *settings)
                                 .faults = settings->faults,
                                 .duration = settings->duration,
                                 .warmup = settings->warmup,
-                                .heal_time = settings->heal_time,
+                                .heal_time =
+                                    isinf(settings->heal_time) ? USUAL_HEAL_TIME : settings->heal_time,
                                 .stop_on_violation = settings->stop_on_violation,
                                 .check_history = settings->check_history && registers };
 }

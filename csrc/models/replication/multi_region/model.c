@@ -271,6 +271,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
         return ctx->err.code;
     store->clients.popularity = &popularity;
     (void)set_pace(p, ctx->pool, store);
+    store->clients.write_until_ns = dlab_ns(p->duration); /* later writes must not count as lost */
     store->skips_disk = !uses_disks(p, ctx);
     const dlab_core core = dlab_multi_region_core(store);
     const double bytes = (double)store->first_client * (double)(core.state_bytes + core.durable);
@@ -314,9 +315,12 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
         .on_event = dlab_multi_region_monitor_event,
         .after = dlab_recording(ctx) ? dlab_multi_region_monitor_show : NULL,
         .parks_timers = true,
-        .sparse_links = true
+        .sparse_links = true,
+        .measured = dlab_multi_region_monitor_measured,
+        .open = dlab_multi_region_monitor_failing_over,
+        .longest_wait = p->store.detect + dlab_seconds(store->manual_ns)
     };
-    running->monitor.watch = &trial.watch;
+    running->monitor.trial = &trial;
     int code = dlab_trial_run(&trial, ctx);
     if (code == DLAB_OK) code = dlab_multi_region_monitor_end(&running->monitor, &trial.world);
     dlab_refuse_if_exhausted(ctx, (double)p->keys * store->regions, "copies of keys",

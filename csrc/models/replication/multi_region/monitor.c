@@ -3,7 +3,9 @@
 
 #include <distlab/vocabulary.h>
 
+#include "engine/protocol/trial_following.h"
 #include "engine/sim/cut_short.h"
+#include "engine/sim/reach.h"
 #include "models/replication/multi_region/internal.h"
 
 #define METRIC(m, ...) DLAB_FIELD(dlab_multi_region_metrics, m, __VA_ARGS__)
@@ -147,7 +149,7 @@ static void record(dlab_multi_region_monitor *monitor, const dlab_world *world, 
     const dlab_client *client_state = dlab_world_state(world, node);
     const int64_t now = dlab_world_now(world);
     const uint32_t region = dlab_multi_region_place_of(monitor->store, client);
-    const int64_t latency = now - monitor->watch->invoked[client]; /* since it was due */
+    const int64_t due = monitor->trial->watch.invoked[client], latency = now - due;
     const bool reads = client_state->kind == DLAB_CLIENT_READ;
     if (dlab_recording(monitor->ctx)) dlab_multi_region_show_operation(monitor, world, node, latency, failed);
     if (dlab_wants(monitor->ctx, DLAB_MULTI_REGION_TIMELINE_TABLE)) {
@@ -155,7 +157,9 @@ static void record(dlab_multi_region_monitor *monitor, const dlab_world *world, 
         monitor->now[region].served.num += !failed;
         if (!failed) dlab_histogram_record(&monitor->now[region].latency, latency);
     }
-    if (!dlab_wants(monitor->ctx, DLAB_MULTI_REGION_USERS_TABLE) || now < monitor->from) return;
+    if (!dlab_wants(monitor->ctx, DLAB_MULTI_REGION_USERS_TABLE) ||
+        !dlab_client_watch_measures(&monitor->trial->watch, due))
+        return;
     dlab_ratio_add(&monitor->rows[region].success_ratio, !failed, 1);
     if (!failed)
         dlab_histogram_record(
@@ -167,6 +171,7 @@ static inline void follow_user(dlab_multi_region_monitor *monitor, const dlab_wo
 {
     dlab_multi_region_user_state *user = &monitor->users[node - monitor->store->first_client];
     const int64_t now = dlab_world_now(world);
+    if (monitor->is_over) return;
     if (note == DLAB_MULTI_REGION_NOTE_INVOKE) {
         begin_operation(monitor, user, now);
         user->waits = true;
@@ -185,7 +190,7 @@ static inline void follow_user(dlab_multi_region_monitor *monitor, const dlab_wo
 static __attribute__((noinline)) int record_user(dlab_multi_region_monitor *monitor, const dlab_world *world,
                                                  uint32_t node, uint32_t note)
 {
-    while (dlab_world_now(world) >= monitor->intervals.end)
+    while (!monitor->is_over && dlab_world_now(world) >= monitor->intervals.end)
         if (dlab_intervals_next(&monitor->intervals)) return monitor->ctx->err.code;
     if (note != DLAB_MULTI_REGION_NOTE_INVOKE)
         record(monitor, world, node, has_failed(dlab_world_state(world, node), note));
@@ -212,7 +217,7 @@ int dlab_multi_region_monitor_output(void *monitor, dlab_world *world, uint32_t 
     if (output->kind != DLAB_APPLY) return DLAB_OK;
     if (output->message.kind == DLAB_MULTI_REGION_CONFLICTS)
         self->metrics->conflicts += conflicting_writes(&output->message);
-    if (output->message.kind == DLAB_MULTI_REGION_OVERLOADED) {
+    if (output->message.kind == DLAB_MULTI_REGION_OVERLOADED && !self->is_over) {
         dlab_multi_region_user_state *user = &self->users[message_client(&output->message)];
         self->metrics->overload.num += !user->refused && user->begun >= self->from;
         user->refused = true;
@@ -242,8 +247,39 @@ static bool awaits_operators(const dlab_multi_region *store, const dlab_world *w
     return false;
 }
 
-int dlab_multi_region_monitor_end(dlab_multi_region_monitor *monitor, dlab_world *world)
+/* Is a region out of reach, although the controller has not noticed it yet? */
+static bool awaits_detection(const dlab_multi_region_monitor *monitor, const dlab_world *world)
 {
+    const uint32_t controller = monitor->store->regions;
+    const multi_region_control *control = dlab_world_state(world, controller);
+    for (uint32_t region = 0; region < monitor->store->regions; region++)
+        if (control->map.up >> region & 1 &&
+            (!world->running[region] || !dlab_net_connects(&world->net, region, controller)))
+            return world->running[controller];
+    return false;
+}
+
+uint64_t dlab_multi_region_monitor_failing_over(void *monitor, const dlab_world *world)
+{
+    dlab_multi_region_monitor *self = monitor;
+    const int64_t now = dlab_world_now(world);
+    if (!dlab_multi_region_has_homes(self->store)) return 0;
+    if (awaits_detection(self, world) || awaits_operators(self->store, world))
+        self->moving_until = now + self->store->detect_ns;
+    if (now >= self->moving_until) return 0;
+    /* Operators can take far longer than the run, and the users' reads would be most of the work. */
+    if (!self->has_stopped_users && !dlab_trial_has_open_requests(self->trial)) {
+        dlab_trial_clients_stop(self->trial);
+        self->has_stopped_users = true;
+    }
+    return 1;
+}
+
+void dlab_multi_region_monitor_measured(void *arg, dlab_world *world, int64_t end)
+{
+    dlab_multi_region_monitor *monitor = arg;
+    (void)end;
+    monitor->is_over = true;
     const uint32_t clients = monitor->store->clients.clients;
     const int64_t now = dlab_world_now(world);
     double down = 0, by_region[DLAB_MULTI_REGION_REGIONS_MAX] = { 0 };
@@ -258,17 +294,21 @@ int dlab_multi_region_monitor_end(dlab_multi_region_monitor *monitor, dlab_world
     }
     dlab_cut_short(monitor->ctx,
                    awaits_operators(monitor->store, world) && !dlab_in_recurring_fault(&world->faults),
-                   "before a manual failover", "lost, downtime and recovery_time");
-    monitor->metrics->lost += dlab_multi_region_lost(world->ghost);
+                   "before a manual failover", "downtime and recovery_time");
     monitor->metrics->downtime = clients > 0 ? down / clients : 0;
     monitor->metrics->availability =
         (dlab_ratio){ monitor->between, monitor->between + monitor->metrics->downtime };
-    if (dlab_intervals_close(&monitor->intervals, now)) return monitor->ctx->err.code;
-    for (uint32_t i = 0;
-         dlab_wants(monitor->ctx, DLAB_MULTI_REGION_USERS_TABLE) && i < monitor->store->regions; i++) {
+    for (uint32_t i = 0; i < monitor->store->regions; i++)
         monitor->rows[i].downtime = (dlab_ratio){ by_region[i], monitor->store->users[i] };
+    (void)dlab_intervals_close(&monitor->intervals, now); /* an error stays in the context */
+}
+
+int dlab_multi_region_monitor_end(dlab_multi_region_monitor *monitor, dlab_world *world)
+{
+    monitor->metrics->lost += dlab_multi_region_lost(world->ghost);
+    for (uint32_t i = 0;
+         dlab_wants(monitor->ctx, DLAB_MULTI_REGION_USERS_TABLE) && i < monitor->store->regions; i++)
         if (dlab_emit(monitor->ctx, DLAB_MULTI_REGION_USERS_TABLE, &monitor->rows[i]))
             return monitor->ctx->err.code;
-    }
     return DLAB_OK;
 }

@@ -51,7 +51,10 @@ typedef struct dlab_multi_region_monitor {
     uint32_t lost;         /* the region that is lost */
     double between;        /* s between losses of regions */
     double interval;
-    const dlab_client_watch *watch; /* of the trial */
+    dlab_trial *trial;
+    bool is_over; /* the measurement has ended */
+    bool has_stopped_users;
+    int64_t moving_until; /* ns: until when the new home of some keys may not know of their move */
     dlab_ctx *ctx;
     bool records; /* the run keeps a table or a scene */
     dlab_multi_region_user_state *users;
@@ -78,7 +81,13 @@ void dlab_multi_region_show_operation(dlab_multi_region_monitor *monitor, const 
 /* The `after` hook while a scene is recorded. It shows which acknowledged writes are copied or lost. */
 bool dlab_multi_region_monitor_show(void *monitor, dlab_world *world);
 
-/* At the end of the run, compute downtime and lost writes, and emit the tables. */
+/* Compute the downtime when the measurement ends. */
+void dlab_multi_region_monitor_measured(void *monitor, dlab_world *world, int64_t end);
+
+/* The hook `open`: 1 while the keys of the lost region are yet to move. */
+uint64_t dlab_multi_region_monitor_failing_over(void *monitor, const dlab_world *world);
+
+/* At the end of the run, count the lost writes and emit the tables. */
 int dlab_multi_region_monitor_end(dlab_multi_region_monitor *monitor, dlab_world *world);
 
 #endif

@@ -206,8 +206,8 @@ def test_garbage_collection_costs_nothing_where_there_is_none() -> None:
 
 
 @pytest.mark.tier("quick")
-def test_a_run_says_why_it_has_no_convergence_time() -> None:
-    with pytest.warns(dl.DistlabWarning, match="convergence_time is NaN.*raise heal_time = 30 s"):
-        assert np.isnan(dl.run(MODEL, propagation_interval=100).convergence_time)
-    run = dl.run(MODEL, propagation_interval=100, heal_time=300)
-    assert run.convergence_time > 0 and not run.warnings
+def test_a_run_goes_on_until_the_replicas_are_equal_unless_heal_time_is_given() -> None:
+    assert np.isnan(dl.run(MODEL, propagation_interval=100, heal_time=30).convergence_time)
+    run = dl.run(MODEL, propagation_interval=100)
+    assert run.convergence_time == dl.run(MODEL, propagation_interval=100, heal_time=1000).convergence_time > 30
+    assert not run.warnings
