@@ -54,7 +54,7 @@ def test_every_operation_of_the_history_has_an_outcome(model: str, lasts: float 
     assert sent == ended > 20
     assert run.success_ratio == completed / sent
     assert run.histogram("latency")[1].sum() == completed
-    assert lasts or completed < 0.9 * sent
+    assert lasts or completed < sent - 10
 
 
 @pytest.mark.parametrize("model", [name for name in STORES if name != REGIONS])

@@ -130,6 +130,9 @@ static int follow(follower *self, dlab_trial_muting *muting)
                                                      .longest_wait = longest_wait(trial) });
     for (;;) {
         const uint64_t open = self->count_open(trial);
+        if (open == 0) return 0;
+        if (world->scheduler.now < following.until_ns)
+            world->scheduler.now = following.until_ns; /* it was idle */
         if (!dlab_following_extend(&following, open, watch->succeeded + watch->given_up - open)) return 0;
         if (!muting->is_on && following.until_ns > shown_until(trial) &&
             dlab_trial_mute_following(trial, muting))

@@ -133,8 +133,8 @@ int dlab_hosted_heal(void *arg, dlab_world *world)
 /* Let a client look again later whether it may send. It must not miss much of heal_time. */
 static int hold_back(const client_step *step)
 {
-    const hosted_params *params = &step->hosted->p;
-    const int64_t wait = 1 + dlab_ns(fmax(params->trial.heal_time, params->op_timeout) / 16);
+    const double longest_following = step->hosted->run->trial.longest_wait;
+    const int64_t wait = 1 + dlab_ns(fmax(step->hosted->p.trial.heal_time / 16, longest_following / 256));
     dlab_set_timer(step->out, TIMER_THINK, wait, wait);
     return DLAB_OK;
 }

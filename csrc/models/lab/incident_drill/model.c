@@ -305,7 +305,7 @@ const dlab_model dlab_lab_incident_drill = {
     .headline = "x=actions y=score difficulty=2",
     .essentials = "playbook difficulty noise actions policy moves",
     .varying = varying,
-    .results_version = 2,
+    .results_version = 3,
     .title = "A blind incident, played and graded",
     .doc = "The seed draws a hidden fault and an architecture, and another model simulates the incident. A "
            "policy sees only metrics, logs, probes and traces, makes a few moves that each take time, and "
