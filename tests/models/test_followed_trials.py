@@ -12,7 +12,11 @@ pytestmark = pytest.mark.may_warn("event: ends before", "guarantee", "overload",
 RAFT, PAXOS = "consensus.raft", "consensus.paxos"
 LOCK, KEEPER = "consensus.lease_lock", "consensus.coordination_service"
 PRIMARY, LEADERLESS = "replication.leader_follower_store", "replication.leaderless_quorum_kv"
-SITES, CAUSAL, REGIONS = "replication.multi_leader_store", "replication.causal_store", "replication.multi_region"
+SITES, CAUSAL, REGIONS = (
+    "replication.multi_leader_store",
+    "replication.causal_store",
+    "replication.multi_region",
+)
 WINDOW = {"warmup": 1, "duration": 4}
 LOAD = {"client_rate": 50, "keys": 5, "read_fraction": 0.5, "delay": "1ms"}
 STORES: dict[str, dict[str, Any]] = {

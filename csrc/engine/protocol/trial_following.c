@@ -35,12 +35,17 @@ void dlab_trial_unmute(dlab_trial *trial, dlab_trial_muting *muting, bool keeps_
     if (!keeps_trace) trial->world.trace = muting->trace;
 }
 
+static bool takes_outcomes(const dlab_table *table)
+{
+    return table->columns == dlab_client_event_columns || strcmp(table->columns[0].name, "time") != 0;
+}
+
 int dlab_trial_mute_following(dlab_trial *trial, dlab_trial_muting *muting)
 {
     const dlab_ctx *ctx = trial->world.ctx;
     uint32_t tables = 0;
     for (int table = 0; table < 32; table++)
-        if (dlab_wants(ctx, table) && !ctx->model->outputs[table].series) tables |= 1u << table;
+        if (dlab_wants(ctx, table) && takes_outcomes(&ctx->model->outputs[table])) tables |= 1u << table;
     return dlab_trial_mute(trial, muting, tables);
 }
 
@@ -88,7 +93,8 @@ static int fail_open_requests(dlab_trial *trial)
 typedef struct follower {
     dlab_trial *trial;
     uint64_t (*count_open)(dlab_trial *trial);
-    bool is_over; /* the model's `after` has ended the trial */
+    bool ends_instant; /* only the events of the current time are left */
+    bool is_over;      /* the model's `after` has ended the trial */
 } follower;
 
 static uint64_t count_open_work(dlab_trial *trial)
@@ -105,7 +111,7 @@ static bool after_event(void *arg, dlab_world *world)
     dlab_trial *trial = self->trial;
     const bool asks = trial->after != NULL && (world->after_when == NULL || *world->after_when != 0);
     self->is_over = asks && trial->after(trial->arg, world);
-    return self->is_over || self->count_open(trial) == 0;
+    return self->is_over || (!self->ends_instant && self->count_open(trial) == 0);
 }
 
 /* The longest time, in s, for which a working system can end none of the open work. */
@@ -137,7 +143,12 @@ static int follow(follower *self, dlab_trial_muting *muting)
         if (!muting->is_on && following.until_ns > shown_until(trial) &&
             dlab_trial_mute_following(trial, muting))
             return -1;
-        if (dlab_world_steps(world, following.until_ns, stop) < 0) return -1;
+        const int end = dlab_world_steps(world, following.until_ns, stop);
+        if (end < 0) return -1;
+        /* A model's fast path may do in one event what otherwise takes several at the same time. */
+        self->ends_instant = end > 0 && !self->is_over && !(stop.broken && world->broken >= 0);
+        if (self->ends_instant && dlab_world_steps(world, dlab_world_now(world), stop) < 0) return -1;
+        self->ends_instant = false;
         if (self->is_over || (stop.broken && world->broken >= 0)) return 1;
     }
 }

@@ -21,7 +21,7 @@ typedef struct dlab_trial_muting {
 /* Stop the scene and all tables but `kept`, a bit for each. The trace goes on in a copy of its ring. */
 int dlab_trial_mute(dlab_trial *trial, dlab_trial_muting *muting, uint32_t kept);
 
-/* The same, keeping the tables that are no series. So the history gets the outcomes of followed requests. */
+/* The same, keeping the history and the tables without a time. They get the outcomes of followed requests. */
 int dlab_trial_mute_following(dlab_trial *trial, dlab_trial_muting *muting);
 
 /* Undo either. The copy of the trace is dropped unless `keeps_trace`. */

@@ -88,9 +88,10 @@ def test_a_backlog_shows_in_latency_and_success_and_is_no_violation(run_desk):
 
 
 def test_waiting_requests_cost_no_memory():
-    """Ten million requests are waiting at the end."""
-    backlog = {"client_rate": 1e7, "clients": 1, "op_timeout": 100, "duration": 1, "warmup": 0}
-    assert run_raft_desk(**backlog, budget={"memory": 8e6}).success_ratio == 1
+    """A million requests are waiting at the end, and time out. The client has served 100 before."""
+    backlog = {"client_rate": 1e6, "clients": 1, "op_timeout": 1, "duration": 1, "warmup": 0}
+    run = run_raft_desk(**backlog, check_history=False, budget={"memory": 8e6})
+    assert run.success_ratio == pytest.approx(100 / 1e6, rel=0.1)
 
 
 def test_the_history_has_the_times_at_which_requests_were_sent():

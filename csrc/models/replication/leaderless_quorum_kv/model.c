@@ -221,6 +221,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                          .on_event = dlab_leaderless_quorum_kv_monitor_event,
                          .parks_timers = true,
                          .sparse_links = true,
+                         .shows_following = dlab_recording(ctx),
                          .measured = dlab_leaderless_quorum_kv_monitor_measured,
                          .component = { .measure_from = dlab_leaderless_quorum_kv_monitor_measure_from,
                                         .probe = &dlab_leaderless_quorum_kv_probe,

@@ -316,6 +316,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
         .after = dlab_recording(ctx) ? dlab_multi_region_monitor_show : NULL,
         .parks_timers = true,
         .sparse_links = true,
+        .shows_following = dlab_recording(ctx),
         .measured = dlab_multi_region_monitor_measured,
         .open = dlab_multi_region_monitor_failing_over,
         .longest_wait = p->store.detect + dlab_seconds(store->manual_ns)

@@ -97,7 +97,7 @@ def test_stale_reads_are_those_of_the_history():
             stop_on_violation=False, keep="history",
         )  # fmt: skip
         history = run.tables["history"]
-        least = certainly_stale(history)
+        least = certainly_stale(history[history["time"] <= 5])
         # The order of writes that overlap is in the log, not in the history: rare at this rate.
         assert least <= run.stale_reads <= least + 2
         assert run.stale_reads == 0 or run.linearizable == NO

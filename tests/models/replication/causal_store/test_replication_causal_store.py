@@ -232,7 +232,8 @@ def test_an_explicit_dependency_on_a_reused_key_ends_the_chain():
 
 @pytest.mark.parametrize("mode", ["eventual", "transactions"])
 def test_the_series_adds_up_to_the_metrics(mode: str) -> None:
-    one = dl.run(MODEL, mode=mode, duration=5, warmup=0, check_history=False, keep="series", seed=1)
+    window = {"duration": 5, "warmup": 0, "heal_time": 0}
+    one = dl.run(MODEL, mode=mode, **window, check_history=False, keep="series", seed=1)
     series = one.tables["series"]
     assert len(series) == 10
     assert series["throughput"]["num"].sum() / 5 == pytest.approx(one.throughput, rel=2e-3)

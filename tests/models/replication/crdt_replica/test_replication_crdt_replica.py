@@ -209,5 +209,7 @@ def test_garbage_collection_costs_nothing_where_there_is_none() -> None:
 def test_a_run_goes_on_until_the_replicas_are_equal_unless_heal_time_is_given() -> None:
     assert np.isnan(dl.run(MODEL, propagation_interval=100, heal_time=30).convergence_time)
     run = dl.run(MODEL, propagation_interval=100)
-    assert run.convergence_time == dl.run(MODEL, propagation_interval=100, heal_time=1000).convergence_time > 30
+    assert (
+        run.convergence_time == dl.run(MODEL, propagation_interval=100, heal_time=1000).convergence_time > 30
+    )
     assert not run.warnings

@@ -63,13 +63,12 @@ def test_all_times_can_be_stretched_together():
     assert long["write_latency_mean"] == pytest.approx(10 * short["write_latency_mean"], rel=1e-3)
 
 
-@pytest.mark.filterwarnings("error:.*before a failover, so")
-def test_a_run_that_ends_before_the_failover_names_the_writes_at_risk():
+@pytest.mark.may_warn("event: ends before the leader is replaced")
+def test_a_run_that_ends_before_the_failover_loses_the_same_writes():
     fire = QUICK | {"faults": "kind=isolate, node=0, at=3; kind=crash, node=0, at=4", "failover": "manual"}
     lost = dl.run(MODEL, **fire, duration=7, seed=1).lost
     for heal_time in (0, 5):
-        with pytest.warns(dl.DistlabWarning, match=rf"before a failover, so .*\({lost:.0f}\)"):
-            assert dl.run(MODEL, **fire, duration=4.5, heal_time=heal_time, seed=1).lost == 0
+        assert dl.run(MODEL, **fire, duration=4.5, heal_time=heal_time, seed=1).lost == lost > 0
     assert dl.run(MODEL, **fire, ack="any", duration=4.5, seed=1).lost == 0
     assert runs(crash_rate=1, delay=0.2, duration=4.5)["failovers"].any()
 

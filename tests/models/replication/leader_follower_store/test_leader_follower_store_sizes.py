@@ -28,6 +28,7 @@ def test_10000_sessions_on_a_million_keys_agree_with_their_history() -> None:
     key_of = dict(zip(writes["value"], writes["key"], strict=True))
     assert all(key_of[read["value"]] == read["key"] for read in reads if read["value"] != 0)
     own = dict(zip(writes["process"], writes["value"], strict=True))
+    reads = reads[reads["time"] <= 2]
     assert np.mean([read["value"] < own[read["process"]] for read in reads]) == result.read_your_writes
 
 

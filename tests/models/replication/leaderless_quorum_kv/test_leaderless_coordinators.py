@@ -170,7 +170,7 @@ def test_a_replica_within_the_tolerance_keeps_its_keys():
 
 def test_a_read_hedges_after_its_usual_time():
     """Reads took 20 ms, which a bucket of the histogram rounds up by at most a fifth."""
-    assert 0.122 <= slow_reads(3.2, 4, hedge_quantile=0.99) <= 0.126
+    assert 0.122 <= slow_reads(3.2, 3.7, hedge_quantile=0.99) <= 0.126
 
 
 @pytest.mark.parametrize(("timestamps", "wins"), [("client", False), ("clock", True)])

@@ -318,9 +318,9 @@ def test_rows_of_a_geography_beyond_the_default_number_of_regions_warn() -> None
     assert not dl.run(MODEL, geography=dl.table(rows), regions=None, **CALM).remarks
 
 
-def test_a_run_that_ends_before_the_failover_warns():
+def test_a_run_that_ends_before_the_failover_loses_the_same_writes():
     with pytest.warns(dl.DistlabWarning, match="ends before the outage is detected"):
-        assert dl.run(MODEL, **CRASH | {"duration": 70}).lost == 0
+        assert dl.run(MODEL, **CRASH | {"duration": 70}).lost == dl.run(MODEL, **CRASH).lost > 0
 
 
 def test_a_grant_from_before_a_crash_is_no_lease() -> None:
