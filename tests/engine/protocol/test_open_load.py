@@ -88,10 +88,10 @@ def test_a_backlog_shows_in_latency_and_success_and_is_no_violation(run_desk):
 
 
 def test_waiting_requests_cost_no_memory():
-    """A million requests are waiting at the end, and time out. The client has served 100 before."""
-    backlog = {"client_rate": 1e6, "clients": 1, "op_timeout": 1, "duration": 1, "warmup": 0}
-    run = run_raft_desk(**backlog, check_history=False, budget={"memory": 8e6})
-    assert run.success_ratio == pytest.approx(100 / 1e6, rel=0.1)
+    """Ten million requests are waiting at the end. They count, although the server has crashed."""
+    backlog = {"client_rate": 1e7, "clients": 1, "op_timeout": 1e6, "duration": 1, "warmup": 0}
+    run = run_raft_desk(**backlog, faults="kind=crash, node=0, at=0.99", budget={"memory": 8e6})
+    assert run.success_ratio == pytest.approx(run.throughput / 1e7, rel=0.02) and run.throughput > 50
 
 
 def test_the_history_has_the_times_at_which_requests_were_sent():

@@ -305,8 +305,8 @@ static uint32_t most_advanced(const dlab_leader_follower_store_driver *driver, c
     return found;
 }
 
-/* Return the newest epoch that any server knows or has led. A leader that has lost its disk must begin a higher one, or
- * followers would mistake their old entries for its new ones. */
+/* Return the newest epoch that any server knows or has led. A leader that has lost its disk must begin a
+ * higher one, or followers would mistake their old entries for its new ones. */
 static uint32_t newest_epoch(const dlab_leader_follower_store_driver *driver, const dlab_world *world)
 {
     uint32_t newest = driver->epoch;

@@ -5,7 +5,7 @@
 
 typedef dlab_multi_leader_settings params;
 
-/* s; with heal_time = None, progress is checked after this time, and the run goes on if sites still differ. */
+/* s; with heal_time = None, progress is checked after this time. The run goes on if sites differ. */
 static const double USUAL_HEAL_TIME = 10;
 
 dlab_trial_params dlab_multi_leader_store_trial_params(const params *settings)
