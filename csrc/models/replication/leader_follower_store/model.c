@@ -232,6 +232,15 @@ static void account_for_stall(const params *p, dlab_ctx *ctx)
         dlab_asked_at(ctx, "stall_start", p->store.stall_start, end);
 }
 
+static dlab_disks disks_of(const params *p)
+{
+    return (dlab_disks){ .fsync = p->fsync,
+                         .fsync_spread = p->fsync_spread,
+                         .group_commit = true,
+                         .disk_capacity = INFINITY,
+                         .sector = 512 };
+}
+
 static int run_trial(const params *p, metrics *measured, dlab_ctx *ctx)
 {
     const dlab_trial_params trial_params = trial_params_of(p);
@@ -247,11 +256,7 @@ static int run_trial(const params *p, metrics *measured, dlab_ctx *ctx)
                                       .keys = (uint32_t)p->store.keys,
                                       .timers = DLAB_LEADER_FOLLOWER_STORE_THINK,
                                       .notes = DLAB_LEADER_FOLLOWER_STORE_INVOKES };
-    const dlab_disks disks = { .fsync = p->fsync,
-                               .fsync_spread = p->fsync_spread,
-                               .group_commit = true,
-                               .disk_capacity = INFINITY,
-                               .sector = 512 };
+    const dlab_disks disks = disks_of(p);
     dlab_staleness stale = { .lost = 0 };
     run_state run = { .params = p, .component = { .store = &c, .core = &core } };
     run.calm = p->bug == BUG_NONE && dlab_leader_follower_store_is_calm(&c, &trial_params, &p->client_delay);

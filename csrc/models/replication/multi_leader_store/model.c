@@ -260,6 +260,12 @@ static bool is_calm(const params *settings, const dlab_multi_leader_store *store
            settings->op_timeout > 3 * dlab_distribution_mean(&settings->client_delay, ctx->pool);
 }
 
+static int linearizable_invariant(const params *settings, const dlab_ctx *ctx)
+{
+    const bool is_guaranteed = dlab_guaranteed(ctx->model, settings, ctx->pool, "linearizable");
+    return is_guaranteed ? DLAB_MULTI_LEADER_STORE_LINEARIZABLE : -1;
+}
+
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *settings = params_;
@@ -311,9 +317,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                                     .version_order = later_wins(settings, ctx->pool)
                                                          ? DLAB_VERSION_ORDER_REAL_TIME
                                                          : DLAB_VERSION_ORDER_SESSIONS },
-                         .linearizable = dlab_guaranteed(ctx->model, settings, ctx->pool, "linearizable")
-                                             ? DLAB_MULTI_LEADER_STORE_LINEARIZABLE
-                                             : -1,
+                         .linearizable = linearizable_invariant(settings, ctx),
                          .progress = -1,
                          .metrics = &measured->trial,
                          .violations = &measured->invariants,

@@ -256,6 +256,13 @@ static bool uses_disks(const params *p, const dlab_ctx *ctx)
            dlab_recording(ctx);
 }
 
+static uint32_t draw_lost_region(const params *p, uint32_t regions, dlab_ctx *ctx)
+{
+    dlab_rng rng;
+    dlab_stream(ctx, &rng, dlab_purpose_of("replication.multi_region.lost"), 0);
+    return p->lost_region < 0 ? (uint32_t)dlab_rng_below(&rng, regions) : (uint32_t)p->lost_region;
+}
+
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
@@ -265,7 +272,6 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     run_state *running = dlab_alloc(ctx, 1, sizeof *running);
     uint16_t *beside = dlab_alloc(ctx, (size_t)dlab_multi_region_clients(p).clients, sizeof *beside);
     dlab_zipf popularity;
-    dlab_rng rng;
     if (store == NULL || running == NULL || beside == NULL || open_store(p, ctx->pool, store, &ctx->err) ||
         dlab_zipf_init(&popularity, p->keys, p->zipf, &ctx->err))
         return ctx->err.code;
@@ -280,9 +286,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
         return ctx->err.code;
     for (uint32_t k = 0; k < store->clients.clients; k++)
         beside[k] = (uint16_t)dlab_multi_region_place_of(store, k);
-    dlab_stream(ctx, &rng, dlab_purpose_of("replication.multi_region.lost"), 0);
-    const uint32_t any = (uint32_t)dlab_rng_below(&rng, store->regions);
-    const uint32_t lost = p->lost_region < 0 ? any : (uint32_t)p->lost_region;
+    const uint32_t lost = draw_lost_region(p, store->regions, ctx);
     const dlab_fault_row outage = outage_of(p, lost);
     dlab_staleness stale = { .lost = 0 };
     *running =
