@@ -256,6 +256,13 @@ static bool uses_disks(const params *p, const dlab_ctx *ctx)
            dlab_recording(ctx);
 }
 
+static uint32_t draw_lost_region(const params *p, uint32_t regions, dlab_ctx *ctx)
+{
+    dlab_rng rng;
+    dlab_stream(ctx, &rng, dlab_purpose_of("replication.multi_region.lost"), 0);
+    return p->lost_region < 0 ? (uint32_t)dlab_rng_below(&rng, regions) : (uint32_t)p->lost_region;
+}
+
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
@@ -265,12 +272,12 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     run_state *running = dlab_alloc(ctx, 1, sizeof *running);
     uint16_t *beside = dlab_alloc(ctx, (size_t)dlab_multi_region_clients(p).clients, sizeof *beside);
     dlab_zipf popularity;
-    dlab_rng rng;
     if (store == NULL || running == NULL || beside == NULL || open_store(p, ctx->pool, store, &ctx->err) ||
         dlab_zipf_init(&popularity, p->keys, p->zipf, &ctx->err))
         return ctx->err.code;
     store->clients.popularity = &popularity;
     (void)set_pace(p, ctx->pool, store);
+    store->clients.write_until_ns = dlab_ns(p->duration); /* later writes must not count as lost */
     store->skips_disk = !uses_disks(p, ctx);
     const dlab_core core = dlab_multi_region_core(store);
     const double bytes = (double)store->first_client * (double)(core.state_bytes + core.durable);
@@ -279,9 +286,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
         return ctx->err.code;
     for (uint32_t k = 0; k < store->clients.clients; k++)
         beside[k] = (uint16_t)dlab_multi_region_place_of(store, k);
-    dlab_stream(ctx, &rng, dlab_purpose_of("replication.multi_region.lost"), 0);
-    const uint32_t any = (uint32_t)dlab_rng_below(&rng, store->regions);
-    const uint32_t lost = p->lost_region < 0 ? any : (uint32_t)p->lost_region;
+    const uint32_t lost = draw_lost_region(p, store->regions, ctx);
     const dlab_fault_row outage = outage_of(p, lost);
     dlab_staleness stale = { .lost = 0 };
     *running =
@@ -314,9 +319,13 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
         .on_event = dlab_multi_region_monitor_event,
         .after = dlab_recording(ctx) ? dlab_multi_region_monitor_show : NULL,
         .parks_timers = true,
-        .sparse_links = true
+        .sparse_links = true,
+        .shows_following = dlab_recording(ctx),
+        .measured = dlab_multi_region_monitor_measured,
+        .open = dlab_multi_region_monitor_failing_over,
+        .longest_wait = p->store.detect + dlab_seconds(store->manual_ns)
     };
-    running->monitor.watch = &trial.watch;
+    running->monitor.trial = &trial;
     int code = dlab_trial_run(&trial, ctx);
     if (code == DLAB_OK) code = dlab_multi_region_monitor_end(&running->monitor, &trial.world);
     dlab_refuse_if_exhausted(ctx, (double)p->keys * store->regions, "copies of keys",
