@@ -17,9 +17,10 @@ import distlab as dl
 
 MODELS = sorted(path.stem for path in (HERE / "loops").glob("*.c"))
 REPS = 3
-# The presets of the loops that simulate faults.
+# The presets of the loops that simulate more than a plain call.
 PRESETS = {
     "observability.trace_pipeline": "broken_traces",
+    "replication.leader_follower_store": "slow_replay",
     "replication.multi_leader_store": "conflicting_sites",
     "replication.multi_region": "region_loss",
 }

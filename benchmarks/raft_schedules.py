@@ -161,6 +161,8 @@ def schedule(seed, k):
         "read_mode": pick(("read_index", "read_index", "log")), "lease_margin": 0.1, "drift": 0.0,
         "clock_spread": "random", "reads_anywhere": False, "cas_fraction": 0.0, "forward": False,
         "group_commit": True, "timeout_restart": "new_term", "read_fraction": 0.5, "heal_time": 0.0,
+        "cold_start": True, "batch_while_busy": False, "commit_notice": "at_once", "append_resend": "eager",
+        "resend": "on_timeout", "chunk_bytes": 1024, "stream_snapshots": False,
     }  # fmt: skip
     _features(draw, point)
     if draw.random() < 0.1:

@@ -139,3 +139,14 @@ def rows_of_marked_tests(request):
 
     with exact_rows():
         yield
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_protocol(item):
+    """This is no fixture, so that it also holds for the fixtures of a whole module."""
+    if item.get_closest_marker("former_defaults") is None:
+        return (yield)
+    from former_defaults import former_defaults
+
+    with former_defaults():
+        return (yield)

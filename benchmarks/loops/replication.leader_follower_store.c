@@ -1,6 +1,7 @@
-/* replication.leader_follower_store at its defaults: 1000 sessions a second write a key at the leader and
- * read it again 50 ms later at one of three servers; two followers replay the log. Every message and every
- * piece of replay is an event. Delays are constant, so each kind of delay is a queue in order of time.
+/* replication.leader_follower_store with the preset slow_replay: 1000 sessions a second write a key at the
+ * leader and read it again 50 ms later at one of three servers; two followers replay the log. Every message
+ * and every piece of replay is an event. Delays are constant, so each kind of delay is a queue in order of
+ * time.
  *
  * Left out, since nothing fails in this setting: time-outs of operations, election timers, the lease, the
  * copy of the log on disk, the invariants about failover, and the fingerprint of the events. */

@@ -117,14 +117,15 @@ static void vary_clocks_and_disks(model_player *player, const dlab_swarm_plan *p
 }
 
 /* A default can hide a mistake: a large batch leaves no log half copied, and a pre-vote prevents most split
- * elections. So a run may turn off a switch that is on by default, and lower to 1 a limit that may be 1. */
+ * elections. So a run may flip a switch, and lower to 1 a limit that may be 1. */
 static void vary_tuning(model_player *player, dlab_rng *rng)
 {
     const double share = (double)dlab_rng_below(rng, 3) / 2;
     for (int k = 0; k < player->layout->count; k++) {
         const dlab_field *field = &player->layout->fields[k];
         if (is_tuning(player, field) && dlab_rng_unit(rng) < share)
-            (void)vary(player, field->name, field->type == DLAB_BOOL ? 0 : 1);
+            (void)vary(player, field->name,
+                       field->type != DLAB_BOOL || dlab_field_number(field, player->base) == 0);
     }
 }
 

@@ -94,7 +94,7 @@ CASES = [
     ("haproxy", "A balance by hash", FARM, own(balance="uri", hash_type="consistent"), {}),
     ("haproxy", "Before 3.3", *LATE),
     ("haproxy", "Updates of older", *LATE),
-    ("etcd", "etcd shortens", RAFT, {"warmup": 0}, {}),
+    ("etcd", "etcd shortens", RAFT | {"cold_start": True}, {"warmup": 0}, {}),
     ("etcd", "After an election", RAFT | hit("crash", "leader", 4), {}, {"read_fraction": 0}),
     (
         "etcd",

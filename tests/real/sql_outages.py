@@ -35,6 +35,7 @@ class Outages:
             "faults": dl.faults(*(dl.fault(kind, node=1, at=at, lasts=self.down) for at in starts)),
             "write_rate": self.write_rate,
             "reads": 0,
+            "apply_time": "exponential(0.9ms)",
             "op_timeout": 60,
             "warmup": 0,
             "duration": self.rounds * self.period,

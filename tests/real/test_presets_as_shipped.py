@@ -15,7 +15,7 @@ from real.witnesses import witness
 pytestmark = pytest.mark.filterwarnings("ignore::distlab.DistlabWarning")
 
 RUN = """reps seed threads progress keep crn duration warmup warmup_fraction heal_time jobs
-    transaction_count scrapes interval check_history stop_at_leader quantile"""
+    transaction_count scrapes interval check_history stop_at_leader cold_start quantile"""
 LOAD = """arrival_rate interarrival offered_load client_rate client_pace write_rate clients concurrency
     think_time
     profile peak_factor period burst_share keys zipf read_fraction reads read_routing write_size ops

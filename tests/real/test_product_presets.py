@@ -104,6 +104,7 @@ def test_a_preset_survives_copies():
         assert (other, other.model, other.settings) == (preset, preset.model, preset.settings)
 
 
+@pytest.mark.former_defaults
 def test_a_list_of_a_setting_is_an_axis_of_all_that_it_decides():
     swept = dl.sweep(dl.preset("etcd", settings={"--election-timeout": [500, 2000]}, duration=12), reps=1)
     single = [dl.run(dl.preset("etcd", settings={"ELECTION_TIMEOUT": v}, duration=12)) for v in ("500", "2s")]

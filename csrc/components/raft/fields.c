@@ -37,24 +37,28 @@ const dlab_field dlab_raft_fields[] = {
                .doc =
                    "A leader that hears from no majority steps down, and servers refuse to vote while they "
                    "hear from a leader."),
-    DLAB_FIELD(dlab_raft_params, batch, .dflt = 64, .min = 1, .max = DLAB_RAFT_BATCH_MAX, .low = 1,
-               .high = 1024, .log_scale = true, .group = "Replication", .label = "Entry limit per append",
-               .doc = "Maximum number of entries in one append."),
+    DLAB_FIELD(
+        dlab_raft_params, batch, DLAB_OFF(0), .min = 1, .max = DLAB_RAFT_BATCH_MAX, .low = 1, .high = 1024,
+        .log_scale = true, .group = "Replication", .label = "Entry limit per append",
+        .doc = "Maximum number of entries in one append. None: 256, or up to 1024 with a pipeline below 40."),
     DLAB_FIELD(dlab_raft_params, batch_bytes, SIZE, .dflt = 1 << 20, .low = 64, .high = 1e7,
                .label = "Size limit per append",
                .doc = "Maximum size of one append. A larger entry is sent by itself."),
-    DLAB_FIELD(dlab_raft_params, batch_while_busy, .when = "storage != turns", .label = "Batches while busy",
+    DLAB_FIELD(dlab_raft_params, batch_while_busy, .dflt = 1, .when = "storage != turns",
+               .label = "Batches while busy",
                .doc = "The leader sends the commands that arrived while it was busy in one append. With "
                       "storage=async, a server also has one write under way at a time, and acknowledges once "
                       "for it."),
-    DLAB_FIELD(dlab_raft_params, pipeline, .dflt = 8, .min = 1, .max = DLAB_RAFT_PIPELINE_MAX, .low = 1,
-               .high = 64, .log_scale = true, .label = "Limit on appends in flight",
+    DLAB_FIELD(dlab_raft_params, pipeline, .dflt = DLAB_RAFT_PIPELINE_MAX, .min = 1,
+               .max = DLAB_RAFT_PIPELINE_MAX, .low = 1, .high = 64, .log_scale = true,
+               .label = "Limit on appends in flight",
                .doc = "Maximum number of appends in flight to one follower."),
-    DLAB_FIELD(dlab_raft_params, pipeline_bytes, SIZE, .dflt = 1 << 24, .low = 64, .high = 1e8,
+    DLAB_FIELD(dlab_raft_params, pipeline_bytes, SIZE, DLAB_OFF(0), .low = 64, .high = 1e8,
                .label = "Limit on data in flight",
-               .doc = "Maximum size of the appends in flight to one follower."),
-    DLAB_FIELD(dlab_raft_params, uncommitted_bytes, SIZE, .dflt = 1 << 24, .low = 64, .high = 1e8,
-               .label = "Limit on uncommitted data",
+               .doc = "Maximum size of the appends in flight to one follower. None: enough to keep the "
+                      "network card and the disk busy."),
+    DLAB_FIELD(dlab_raft_params, uncommitted_bytes, SIZE, .dflt = DLAB_RAFT_WINDOW_BYTES_MAX, .low = 64,
+               .high = 1e8, .label = "Limit on uncommitted data",
                .doc = "Size of uncommitted entries above which a leader refuses commands."),
     DLAB_FIELD(dlab_raft_params, command_bytes, .unit = "byte", .log_scale = true, .dflt = 64, .min = 1,
                .max = DLAB_RAFT_COMMAND_MAX, .low = 16, .high = 1e5, .label = "Command size",
@@ -66,18 +70,19 @@ const dlab_field dlab_raft_fields[] = {
                    "How a leader finds the point where a follower's log diverges. by_term: a refused append "
                    "skips a whole term; one_by_one: it skips one entry."),
     DLAB_FIELD(dlab_raft_params, commit_notice, .choices = DLAB_NAMES(DLAB_RAFT_COMMIT_NOTICES),
-               .label = "Notice of a commit",
+               .dflt = DLAB_RAFT_NOTICE_AS_NEEDED, .label = "Notice of a commit",
                .doc = "How followers learn that an entry is committed. at_once: from an append of its own "
-                      "(etcd); piggyback: from the next append or heartbeat (the Raft paper)."),
+                      "(etcd); piggyback: from the next append or heartbeat (the Raft paper); "
+                      "as_needed: at once only if followers answer clients."),
     DLAB_FIELD(dlab_raft_params, append_resend, .choices = DLAB_NAMES(DLAB_RAFT_RESENDS),
-               .label = "Resending to followers",
+               .dflt = DLAB_RAFT_RESEND_PATIENT, .label = "Resending to followers",
                .doc = "When the leader sends again to a follower that has not acknowledged all entries. "
                       "eager: whenever the follower answers a heartbeat (etcd); patient: only if that "
                       "heartbeat was sent after the entries."),
     DLAB_FIELD(dlab_raft_params, forward, .label = "Forwarding to the leader",
                .doc = "Followers forward commands to the leader instead of refusing them."),
     DLAB_FIELD(dlab_raft_params, storage, .is_assumption = true, .choices = DLAB_NAMES(DLAB_RAFT_STORAGES),
-               .group = "Log", .label = "Storage mode",
+               .dflt = DLAB_RAFT_STORAGE_ASYNC, .group = "Log", .label = "Storage mode",
                .doc =
                    "sync: a server waits for its disk after each command or append; batched: it also waits, "
                    "and then writes all entries that arrived meanwhile at once; turns: the same, but it "
@@ -89,23 +94,27 @@ const dlab_field dlab_raft_fields[] = {
                .doc = "Time between commits of a database behind the log, as in etcd. A server that has "
                       "applied entries then neither applies nor reads for two fsyncs, which run beside "
                       "those of the log. None: there is no such database."),
-    DLAB_FIELD(dlab_raft_params, log_capacity, .dflt = 4096, .min = 16, .max = DLAB_RAFT_LOG_MAX, .low = 256,
+    DLAB_FIELD(dlab_raft_params, log_capacity, DLAB_OFF(0), .min = 16, .max = DLAB_RAFT_LOG_MAX, .low = 256,
                .high = 65536, .log_scale = true,
                .doc = "Number of entries that a log can hold, rounded up to a power of two. A leader "
                       "refuses commands when it has used half of the space beyond snapshot_every. The rest "
-                      "is for the empty entries of later leaders; if they fill it, the cluster stays stuck."),
-    DLAB_FIELD(dlab_raft_params, snapshot_every, .dflt = 1000, .min = 1, .max = DLAB_RAFT_LOG_MAX, .low = 100,
-               .high = 10000, .log_scale = true, .label = "Entries between snapshots",
-               .doc = "Number of applied entries after which a server takes a snapshot."),
-    DLAB_FIELD(dlab_raft_params, chunk_bytes, .unit = "byte", .dflt = 1024, .min = 16,
+                      "is for the empty entries of later leaders; if they fill it, the cluster stays stuck. "
+                      "None: 24,576 more than snapshot_every, or 4096 without clients."),
+    DLAB_FIELD(
+        dlab_raft_params, snapshot_every, DLAB_OFF(0), .min = 1, .max = DLAB_RAFT_LOG_MAX, .low = 100,
+        .high = 10000, .log_scale = true, .label = "Entries between snapshots",
+        .doc = "Number of applied entries after which a server takes a snapshot. None: 8192, or more for "
+               "many keys or a high load over long delays, but at most a quarter of a given log_capacity."),
+    DLAB_FIELD(dlab_raft_params, chunk_bytes, .unit = "byte", .dflt = DLAB_RAFT_CHUNK_MAX, .min = 16,
                .max = DLAB_RAFT_CHUNK_MAX, .low = 64, .high = 4096, .log_scale = true,
                .label = "Snapshot chunk size",
                .doc = "Size of the part of a snapshot that one message holds."),
-    DLAB_FIELD(dlab_raft_params, stream_snapshots, .label = "Streamed snapshots",
+    DLAB_FIELD(dlab_raft_params, stream_snapshots, .dflt = 1, .label = "Streamed snapshots",
                .doc = "The leader sends the chunks of a snapshot without waiting for each reply, and they "
                       "have the size of the written values. Otherwise it sends one chunk in each round trip, "
                       "with 8 bytes for each key."),
-    DLAB_GROUP(dlab_raft_params, initial_logs, dlab_raft_initial_logs_fields, .group = "Logs at the start"),
+    DLAB_GROUP(dlab_raft_params, initial_logs, dlab_raft_initial_logs_fields, .group = "Logs at the start",
+               .when = "cold_start"),
     DLAB_END,
 };
 

@@ -10,6 +10,62 @@
 enum { SPARE_ENTRIES = 3 << 13 };
 _Static_assert(SPARE_ENTRIES / 2 >= DLAB_CLIENTS_MAX, "the log must not limit the writes in progress");
 
+/* The bytes in flight that keep the card and a follower's disk busy, with room to spare. A larger window
+ * would only let a dead follower use the leader's card for longer. */
+static double bytes_in_flight(const dlab_raft_surroundings *surroundings)
+{
+    enum { WINDOW_BYTES_MIN = 1 << 24 };
+    const dlab_costs *costs = surroundings->costs;
+    if (!isfinite(costs->node_bandwidth)) return DLAB_RAFT_WINDOW_BYTES_MAX;
+    const double on_disk = isfinite(costs->fsync_bytes) ? 4 * costs->fsync_bytes : 0;
+    const double needed = ceil(2 * costs->node_bandwidth * surroundings->round_trip + on_disk);
+    return fmin(fmax(WINDOW_BYTES_MIN, needed), DLAB_RAFT_WINDOW_BYTES_MAX);
+}
+
+/* A design that allows few appends in flight needs large ones. */
+static int64_t entries_per_append(int64_t pipeline)
+{
+    enum { BUSY_BATCH = 256 };
+    return (int64_t)fmin(fmax(BUSY_BATCH, ceil(DLAB_CLIENTS_MAX / (double)pipeline)), DLAB_RAFT_BATCH_MAX);
+}
+
+/* A follower must be able to receive a snapshot before the next one replaces it. So the entries between two
+ * snapshots should take twice as many bytes as all keys, and should be as many as the load adds during many
+ * round trips. */
+static int64_t entries_between_snapshots(const dlab_raft_params *params,
+                                         const dlab_raft_surroundings *surroundings)
+{
+    enum { INTERVAL_MIN = 1 << 13, ROUND_TRIPS = 16 };
+    const double logged_reads = params->read_mode == DLAB_RAFT_READ_LOG_MODE ? surroundings->read_rate : 0;
+    const double during_transfer =
+        (surroundings->write_rate + logged_reads) * ROUND_TRIPS * surroundings->round_trip;
+    const double wanted = fmax(INTERVAL_MIN, fmax(2 * (double)surroundings->keys, during_transfer));
+    const int64_t most =
+        params->log_capacity > 0 ? params->log_capacity / 4 : DLAB_RAFT_LOG_MAX - SPARE_ENTRIES;
+    return (int64_t)fmin(wanted, (double)most);
+}
+
+void dlab_raft_derive(dlab_raft_params *params, const dlab_raft_surroundings *surroundings)
+{
+    const bool followers_answer = surroundings->followers_take_writes || params->reads_anywhere;
+    if (params->commit_notice == DLAB_RAFT_NOTICE_AS_NEEDED)
+        params->commit_notice = followers_answer ? DLAB_RAFT_NOTICE_AT_ONCE : DLAB_RAFT_NOTICE_PIGGYBACK;
+    if (params->batch == 0) params->batch = entries_per_append(params->pipeline);
+    if (params->pipeline_bytes == 0) params->pipeline_bytes = bytes_in_flight(surroundings);
+
+    /* Only elections write to the log of an idle cluster, and clearing a large one would dominate its run. */
+    enum { IDLE_INTERVAL = 1024 };
+    const bool is_idle = surroundings->read_rate + surroundings->write_rate == 0;
+    if (is_idle && params->snapshot_every == 0 && params->log_capacity == 0) {
+        params->snapshot_every = IDLE_INTERVAL;
+        params->log_capacity = 4 * IDLE_INTERVAL;
+    }
+    if (params->snapshot_every == 0) params->snapshot_every = entries_between_snapshots(params, surroundings);
+    if (params->log_capacity == 0)
+        params->log_capacity =
+            (int64_t)fmin((double)params->snapshot_every + SPARE_ENTRIES, DLAB_RAFT_LOG_MAX);
+}
+
 /* Fit the election timeout to the test bed, and scale its spread and the heartbeat interval in proportion. */
 static void fit_timers(dlab_raft_params *params, const dlab_terms *terms)
 {
@@ -38,84 +94,18 @@ static void fit_reads(dlab_raft_params *params, const dlab_terms *terms,
         is_local ? path != DLAB_READ_PATH_LEADER : path == DLAB_READ_PATH_CONFIRMED_REPLICA;
 }
 
-/* Write in the background and batch while busy, as the other leaders on the test bed do. Followers hear of
- * a commit at once only if clients wait for them to apply it. */
-static void fit_replication(dlab_raft_params *params, const dlab_terms *terms,
-                            const dlab_raft_surroundings *surroundings)
-{
-    if (!dlab_terms_has_chosen(terms, "storage") && surroundings->has_disk)
-        params->storage = DLAB_RAFT_STORAGE_ASYNC;
-    if (!dlab_terms_has_chosen(terms, "batch_while_busy"))
-        params->batch_while_busy = params->storage != DLAB_RAFT_STORAGE_TURNS;
-    const bool followers_answer = surroundings->followers_take_writes || params->reads_anywhere;
-    if (!dlab_terms_has_chosen(terms, "commit_notice") && !followers_answer)
-        params->commit_notice = DLAB_RAFT_NOTICE_PIGGYBACK;
-    if (!dlab_terms_has_chosen(terms, "append_resend")) params->append_resend = DLAB_RAFT_RESEND_PATIENT;
-    if (!dlab_terms_has_chosen(terms, "stream_snapshots")) params->stream_snapshots = true;
-}
-
-/* The bytes in flight that keep the card and a follower's disk busy, with room to spare. A larger window
- * would only let a dead follower use the leader's card for longer. */
-static double bytes_in_flight(const dlab_terms *terms, const dlab_costs *costs)
-{
-    const double on_disk = isfinite(costs->fsync_bytes) ? 4 * costs->fsync_bytes : 0;
-    if (!isfinite(costs->node_bandwidth)) return INFINITY;
-    return 2 * costs->node_bandwidth * terms->round_trip + on_disk;
-}
-
-/* Raise the limits that the design does not set, so that they do not decide the capacity. */
-static void fit_windows(dlab_raft_params *params, const dlab_terms *terms, const dlab_costs *costs)
-{
-    enum { BUSY_BATCH = 256 };
-    if (!dlab_terms_has_chosen(terms, "pipeline")) params->pipeline = DLAB_RAFT_PIPELINE_MAX;
-    if (!dlab_terms_has_chosen(terms, "pipeline_bytes"))
-        params->pipeline_bytes = fmin(fmax(params->pipeline_bytes, ceil(bytes_in_flight(terms, costs))),
-                                      DLAB_RAFT_WINDOW_BYTES_MAX);
-    if (!dlab_terms_has_chosen(terms, "uncommitted_bytes"))
-        params->uncommitted_bytes = DLAB_RAFT_WINDOW_BYTES_MAX;
-    if (!dlab_terms_has_chosen(terms, "chunk_bytes")) params->chunk_bytes = DLAB_RAFT_CHUNK_MAX;
-
-    /* A design that allows few appends in flight needs large ones. */
-    if (!dlab_terms_has_chosen(terms, "batch")) {
-        const double needed = ceil(DLAB_CLIENTS_MAX / (double)params->pipeline);
-        params->batch = (int64_t)fmin(fmax(BUSY_BATCH, needed), DLAB_RAFT_BATCH_MAX);
-    }
-}
-
-/* Choose snapshot_every and log_capacity, unless the design sets them. A follower must be able to receive a
- * snapshot before the next one replaces it. So the entries between two snapshots should take twice as many
- * bytes as all keys, and should be as many as the load adds during many round trips. */
-static void fit_log(dlab_raft_params *params, const dlab_demand *demand)
-{
-    enum { INTERVAL_MIN = 1 << 13, ROUND_TRIPS = 16 };
-    const dlab_terms *terms = demand->terms;
-    const bool has_capacity = dlab_terms_has_chosen(terms, "log_capacity");
-    if (!dlab_terms_has_chosen(terms, "snapshot_every")) {
-        const double logged_reads = params->read_mode == DLAB_RAFT_READ_LOG_MODE ? demand->read_rate : 0;
-        const double during_transfer = (demand->write_rate + logged_reads) * ROUND_TRIPS * terms->round_trip;
-        const double wanted = fmax(INTERVAL_MIN, fmax(2 * (double)demand->keys, during_transfer));
-        const int64_t interval_max =
-            has_capacity ? params->log_capacity / 4 : DLAB_RAFT_LOG_MAX - SPARE_ENTRIES;
-        params->snapshot_every = (int64_t)fmin(wanted, (double)interval_max);
-    }
-    if (!has_capacity)
-        params->log_capacity =
-            (int64_t)fmin((double)params->snapshot_every + SPARE_ENTRIES, DLAB_RAFT_LOG_MAX);
-}
-
-int dlab_raft_fit_terms(dlab_raft_params *params, const dlab_demand *demand,
+int dlab_raft_fit_terms(dlab_raft_params *params, const dlab_terms *terms,
                         const dlab_raft_surroundings *surroundings, dlab_error *err)
 {
-    const dlab_terms *terms = demand->terms;
     if (terms->value_size > DLAB_RAFT_COMMAND_MAX)
         return dlab_fail(err, DLAB_ERANGE, "value_size = %g bytes, but Raft takes at most %d",
                          terms->value_size, DLAB_RAFT_COMMAND_MAX);
     params->command_bytes = fmax(terms->value_size, 1);
+    /* A machine without a disk spends no processing time on completed writes. */
+    if (!surroundings->has_disk && !dlab_terms_has_chosen(terms, "storage"))
+        params->storage = DLAB_RAFT_STORAGE_SYNC;
     fit_reads(params, terms, surroundings);
-    fit_replication(params, terms, surroundings);
     fit_timers(params, terms);
-    fit_windows(params, terms, surroundings->costs);
-    fit_log(params, demand);
     return DLAB_OK;
 }
 

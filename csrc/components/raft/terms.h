@@ -1,21 +1,26 @@
-/* The defaults that Raft chooses on the test bed. Each is a parameter of consensus.raft, and one that the
- * design sets stays as it is. */
+/* The parameters of Raft that follow from its machines and its load, and from the terms of the test bed. */
 #ifndef DISTLAB_RAFT_TERMS_H
 #define DISTLAB_RAFT_TERMS_H
 #include <distlab/component.h>
 
 #include "components/raft/fields.h"
 
-/* What the defaults depend on, apart from the demand. */
 typedef struct dlab_raft_surroundings {
     const dlab_costs *costs;
     bool has_disk;              /* an fsync takes time */
     bool followers_take_writes; /* and answer them when they have applied them */
+    int64_t keys;
+    double read_rate, write_rate; /* 1/s; estimates */
+    double round_trip;            /* s; the longest */
 } dlab_raft_surroundings;
 
-/* Adapt the parameters to the terms in `demand`: the size of values, and the reads, storage, timers and
- * windows that the design does not set. None of them depends on the number of connections. */
-int dlab_raft_fit_terms(dlab_raft_params *params, const dlab_demand *demand,
+/* Give the limits that are None values that do not decide the capacity, and decide commit_notice=as_needed.
+ * None of them depends on the number of connections. */
+void dlab_raft_derive(dlab_raft_params *params, const dlab_raft_surroundings *surroundings);
+
+/* Adapt the parameters to the terms: the size of values, and the reads and timers that the design does not
+ * set. */
+int dlab_raft_fit_terms(dlab_raft_params *params, const dlab_terms *terms,
                         const dlab_raft_surroundings *surroundings, dlab_error *err);
 
 /* State the traits that follow from these parameters: timers, reads, storage, batches and quorum check. */

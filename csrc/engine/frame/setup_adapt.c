@@ -6,6 +6,7 @@
 #include "engine/frame/condition.h"
 #include "engine/frame/load_model.h"
 #include "engine/frame/setup_internal.h"
+#include "engine/frame/switches.h"
 
 /* The model of nodes in Python has an adapter only for the test bed. */
 static bool is_offered(const dlab_model *model)
@@ -56,7 +57,11 @@ int dlab_setup_adapt(dlab_setup *s, const dlab_demand *demand, dlab_error *err)
     if (f != NULL)
         return dlab_fail(err, DLAB_EINVAL, "leave out %s of %s: the services that it calls take its place",
                          f->name, model);
-    return adapter->fit != NULL ? adapter->fit(s->row, demand, err) : DLAB_OK;
+    dlab_demand own_demand = *demand; /* a component's own cold_start wins over the graph's */
+    const int cold_start = dlab_layout_number(&s->params, "cold_start");
+    if (cold_start >= 0 && s->chosen[cold_start])
+        own_demand.cold = dlab_field_number(&s->params.fields[cold_start], s->row) != 0;
+    return adapter->fit != NULL ? adapter->fit(s->row, &own_demand, err) : DLAB_OK;
 }
 
 bool dlab_terms_has_chosen(const dlab_terms *terms, const char *name)

@@ -18,15 +18,13 @@
         .is_assumption = true, .group = "Clients", .label = "Clients' driver", __VA_ARGS__                \
     }
 #define DLAB_RESEND_FIELD                                                                                 \
-    DLAB_FIELD(dlab_driver, resend, .choices = DLAB_NAMES(DLAB_RESENDS), .label = "When clients resend",  \
+    DLAB_FIELD(dlab_driver, resend, .choices = DLAB_NAMES(DLAB_RESENDS), .dflt = DLAB_RESEND_ON_SILENCE,  \
+               .label = "When clients resend",                                                            \
                .doc = "What a client does after retry_timeout. on_timeout: it asks the next server; "     \
                       "on_silence: it keeps waiting while its server answers older requests, and avoids " \
                       "the servers that the driver has left.")
 
 /* The choices of the member `driver` of dlab_traits. */
 #define DLAB_STATED_DRIVERS(X) X(0, "unstated") DLAB_DRIVERS(X)
-
-/* The driver of a model that names none. Like any default of a component, it is chosen for the demand. */
-dlab_driver dlab_driver_fit_default(const dlab_demand *demand);
 
 #endif

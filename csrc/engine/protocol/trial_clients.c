@@ -1,7 +1,6 @@
 /* The standard clients (distlab/clients.h) under an open load, and as the connections of a component. Like
  * the connections of one client library, the latter share their knowledge of which server to ask. */
 #include "engine/base/assertion.h"
-#include "engine/protocol/driver.h"
 #include "engine/protocol/open_load.h"
 #include "engine/protocol/resending.h"
 #include "engine/protocol/trial_component.h"
@@ -24,14 +23,14 @@ static bool asks_anywhere(const dlab_trial *trial, bool writes)
     return writes ? trial->clients->writes_anywhere : trial->clients->reads_anywhere;
 }
 
-/* Begin a choice with the driver that the clients' rules name, or else with the default for the demand. */
+/* Begin a choice with the driver that the clients' rules name, or else with that of a component. */
 static int begin_with_driver(dlab_trial *trial, dlab_server_choice *choice)
 {
     const dlab_client_rules *rules = trial->clients;
     const dlab_port *port = trial->world.ctx->port;
     if (rules->driver != NULL || port == NULL)
         return dlab_server_choice_begin(choice, &trial->world, rules->servers, rules->driver);
-    const dlab_driver usual = dlab_driver_fit_default(&port->demand);
+    const dlab_driver usual = { .kind = DLAB_DRIVER_IDEAL, .resend = DLAB_RESEND_ON_SILENCE };
     return dlab_server_choice_begin(choice, &trial->world, rules->servers, &usual);
 }
 

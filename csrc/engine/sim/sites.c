@@ -181,3 +181,11 @@ double dlab_sites_longest_round_trip(const dlab_sites *sites)
         if (!dlab_is_map_row(&rows[k])) longest = fmax(longest, 2 * mean_delay(sites, k + 1));
     return longest;
 }
+
+double dlab_network_longest_round_trip(const dlab_network *network, uint32_t servers, const dlab_pool *pool)
+{
+    dlab_error ignored = { .code = DLAB_OK };
+    dlab_sites sites;
+    if (dlab_sites_read(&sites, network, servers, pool, &ignored)) return 0;
+    return fmin(dlab_sites_longest_round_trip(&sites), 1e6); /* the mean of a heavy tail may be infinite */
+}

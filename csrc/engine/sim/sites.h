@@ -95,4 +95,7 @@ static inline double dlab_sites_round_trip(const dlab_sites *sites, uint32_t gro
  * twice its delay. */
 double dlab_sites_longest_round_trip(const dlab_sites *sites);
 
+/* The same for a network whose map has not been read. It is finite, and 0 if the map is invalid. */
+double dlab_network_longest_round_trip(const dlab_network *network, uint32_t servers, const dlab_pool *pool);
+
 #endif

@@ -33,6 +33,36 @@ STORIES: dict[str, Story] = {
         "Clients pause before they write, and a rare pause outlasts the lease, so that an update is lost.",
         {"pause": "lognormal(median=100ms, sigma=1.5)"},
     ),
+    "blocking_raft": Story(
+        "consensus.raft",
+        "Servers begin without a leader, and wait for their disks after each command, so that one fsync limits "
+        "the throughput.",
+        {
+            "cold_start": True,
+            "storage": "sync",
+            "batch_while_busy": False,
+            "commit_notice": "at_once",
+            "append_resend": "eager",
+            "resend": "on_timeout",
+            "batch": 64,
+            "pipeline": 8,
+            "log_capacity": 4096,
+            "snapshot_every": 1000,
+            "chunk_bytes": 1024,
+            "stream_snapshots": False,
+        },
+    ),
+    "unretried_quorums": Story(
+        "replication.leaderless_quorum_kv",
+        "Clients send each operation once, and servers wait for their disks, so that every failure of a "
+        "coordinator reaches a client.",
+        {"retry_timeout": None, "storage": "sync", "drop_late_replies": False},
+    ),
+    "slow_replay": Story(
+        "replication.leader_follower_store",
+        "Followers take 0.9 ms to replay a write, so that they fall behind and answer with old data.",
+        {"apply_time": "exponential(0.9ms)"},
+    ),
     "false_suspicions": Story(
         "links.failure_detector",
         "In two days, lost heartbeats and rare long pauses make observers suspect a live process.",

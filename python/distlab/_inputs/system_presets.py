@@ -2,11 +2,17 @@
 
 from __future__ import annotations
 
+BLOCKING_RAFT = (
+    "storage=sync, batch_while_busy=false, commit_notice=at_once, append_resend=eager, resend=on_timeout,"
+    " batch=64, pipeline=8, log_capacity=4096, snapshot_every=1000, chunk_bytes=1024, stream_snapshots=false"
+)
+
 SYSTEMS: dict[str, dict[str, object]] = {
     "leader_failover": {
         "topology": "name=api, calls=db, service=exponential(40ms), timeout=500ms;"
         "name=db, timeout=none, max_attempts=1,"
-        " model=consensus.raft(nodes=3, election_timeout=1s, election_spread=none, retry_timeout=100ms)",
+        " model=consensus.raft(nodes=3, election_timeout=1s, election_spread=none, retry_timeout=100ms,"
+        f" {BLOCKING_RAFT})",
         "workers": 16,
         "max_attempts": 3,
         "arrival_rate": 250,
@@ -43,7 +49,8 @@ SYSTEMS: dict[str, dict[str, object]] = {
     },
     "lagging_replicas": {
         "topology": "name=api, calls=cache, service=1ms; name=cache, calls=db, model=caching.tier(ttl=5s);"
-        "name=db, model=replication.leader_follower_store(delay=50ms, read_routing=follower)",
+        "name=db, model=replication.leader_follower_store(delay=50ms, read_routing=follower,"
+        " apply_time=exponential(0.9ms))",
         "workers": 64,
         "timeout": "1s",
         "max_attempts": 3,
@@ -56,7 +63,8 @@ SYSTEMS: dict[str, dict[str, object]] = {
     },
     "double_write": {
         "topology": "name=api, calls=db, service=1ms, max_attempts=1;"
-        "name=db, timeout=10ms, model=consensus.raft(nodes=3, fsync=exponential(2ms))",
+        "name=db, timeout=10ms, model=consensus.raft(nodes=3, fsync=exponential(2ms),"
+        f" {BLOCKING_RAFT})",
         "timeout": "1s",
         "max_attempts": 3,
         "queue": 128,

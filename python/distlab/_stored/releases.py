@@ -13,6 +13,7 @@ ANY_MODEL = "*"  # for a column of a table that many models share, such as "faul
 
 # Where a model runs: by itself, as a service of a graph, or on the test bed.
 ALONE, COMPONENT, DESIGN = PLACES = ("alone", "component", "design")
+OFF_THE_BED = (ALONE, COMPONENT)
 
 
 class Change(NamedTuple):
@@ -96,6 +97,29 @@ CHANGES: list[Change] = [
     Change("0.6.0", "consensus.paxos", "client_rate", None),
     Change("0.6.0", "consensus.raft", "clients", "10"),
     Change("0.6.0", "consensus.raft", "client_rate", None),
+    Change("0.6.0", "consensus.raft", "cold_start", "true", (ALONE,)),
+    Change("0.6.0", "consensus.raft", "resend", "on_timeout", OFF_THE_BED),
+    Change("0.6.0", "consensus.raft", "storage", "sync", OFF_THE_BED),
+    Change("0.6.0", "consensus.raft", "batch", "64", OFF_THE_BED),
+    Change("0.6.0", "consensus.raft", "batch_while_busy", "false", OFF_THE_BED),
+    Change("0.6.0", "consensus.raft", "pipeline", "8", OFF_THE_BED),
+    Change("0.6.0", "consensus.raft", "pipeline_bytes", "16777216", OFF_THE_BED),
+    Change("0.6.0", "consensus.raft", "uncommitted_bytes", "16777216", OFF_THE_BED),
+    Change("0.6.0", "consensus.raft", "commit_notice", "at_once", OFF_THE_BED),
+    Change("0.6.0", "consensus.raft", "append_resend", "eager", OFF_THE_BED),
+    Change("0.6.0", "consensus.raft", "log_capacity", "4096", OFF_THE_BED),
+    Change("0.6.0", "consensus.raft", "snapshot_every", "1000", OFF_THE_BED),
+    Change("0.6.0", "consensus.raft", "chunk_bytes", "1024", OFF_THE_BED),
+    Change("0.6.0", "consensus.raft", "stream_snapshots", "false", OFF_THE_BED),
+    Change("0.6.0", "consensus.paxos", "resend", "on_timeout", OFF_THE_BED),
+    Change("0.6.0", "consensus.paxos", "batch_while_busy", "false", OFF_THE_BED),
+    Change("0.6.0", "replication.leader_follower_store", "resend", "on_timeout", OFF_THE_BED),
+    Change("0.6.0", "replication.leader_follower_store", "batch_while_busy", "false", OFF_THE_BED),
+    Change("0.6.0", "replication.leaderless_quorum_kv", "resend", "on_timeout", OFF_THE_BED),
+    Change("0.6.0", "replication.leaderless_quorum_kv", "storage", "sync", OFF_THE_BED),
+    Change("0.6.0", "replication.leaderless_quorum_kv", "retry_timeout", "none", OFF_THE_BED),
+    Change("0.6.0", "replication.leaderless_quorum_kv", "drop_late_replies", "false", OFF_THE_BED),
+    Change("0.6.0", "replication.leader_follower_store", "apply_time", "exponential(0.9ms)", OFF_THE_BED),
     Change("0.6.0", "replication.leaderless_quorum_kv", "clients", "10"),
     Change("0.6.0", "replication.leaderless_quorum_kv", "client_rate", None),
     Change("0.6.0", "replication.multi_leader_store", "clients", "60"),

@@ -183,6 +183,7 @@ def test_a_result_names_its_driver(design, driver):
     assert result.driver == driver
 
 
+@pytest.mark.former_defaults
 def test_a_retry_skips_a_server_that_was_killed():
     """The leader dies. One retry outlasts the election, and a second would mean a try at the dead server."""
     kill = dl.fault("crash", node=0, at="2s", disk="cached")

@@ -87,6 +87,7 @@ def test_a_backlog_shows_in_latency_and_success_and_is_no_violation(run_desk):
     assert run.violations == 0 and run.stuck == 0
 
 
+@pytest.mark.former_defaults
 def test_waiting_requests_cost_no_memory():
     """Ten million requests are waiting at the end."""
     backlog = {"client_rate": 1e7, "clients": 1, "op_timeout": 100, "duration": 1, "warmup": 0}

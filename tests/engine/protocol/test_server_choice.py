@@ -30,6 +30,7 @@ def test_nobody_waits_for_a_server_that_died_long_ago(model, settings, kind, dri
     assert result["latency_max"] < 0.05
 
 
+@pytest.mark.former_defaults
 def test_alone_clients_stay_on_both_sides_of_a_partition():
     result = dl.run(LEADERLESS, nodes=3, faults=dl.fault("isolate", node=0, at=1), client_pace=500, **ALONE)
     assert result["success_ratio"] == pytest.approx(2 / 3, abs=0.03)

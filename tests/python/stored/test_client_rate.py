@@ -8,6 +8,7 @@ from distlab._base.release import RELEASE
 from distlab._engine.replay import run_recipe
 from distlab._stored import client_rate
 from distlab._stored.old_defaults import restore_setup
+from former_defaults import FORMER
 from stored_texts import open_link
 
 pytestmark = pytest.mark.filterwarnings("ignore::distlab.DistlabWarning")  # the runs are too short
@@ -17,7 +18,8 @@ RAFT = "consensus.raft"
 @pytest.mark.parametrize(("release", "name"), [("0.5.0", "client_pace"), (RELEASE, "client_rate")])
 def test_a_line_and_a_link_keep_their_kind_of_load(release, name):
     run = run_recipe(f"distlab replay {RAFT} client_rate=40 duration=2 made-by={release}")
-    assert run.fingerprint == dl.run(RAFT, duration=2, **{name: 40}).fingerprint
+    defaults = FORMER[RAFT] if release != RELEASE else {}
+    assert run.fingerprint == dl.run(RAFT, duration=2, **defaults, **{name: 40}).fingerprint
     link = open_link(f"#v={release}&model={RAFT}&x=client_rate&xs=1,2&.client_rate=40")
     assert link["x"] == name and link["set"][name] == "40"
 

@@ -227,7 +227,6 @@ static int fit(void *row, const dlab_demand *demand, dlab_error *err)
         return dlab_fail(err, DLAB_EINVAL, "a class of nodes can be a design of lab.testbed, but no service");
     params->nodes = demand->terms->nodes;
     params->value_size = demand->terms->value_size;
-    dlab_driver_fit(&params->driver, demand->terms);
     return dlab_trial_fit(&params->trial, &params->clients, params->nodes + DLAB_STORE_COUNT, demand, err);
 }
 

@@ -122,9 +122,7 @@ static int apply_terms(dlab_paxos_settings *settings, const dlab_terms *terms, d
     /* As in Raft, a lease lasts as long as the others wait for a silent leader anyway. */
     if (terms->read_path == DLAB_READ_PATH_LEASE && !dlab_terms_has_chosen(terms, "lease"))
         settings->paxos.lease = settings->paxos.timeout;
-    if (!dlab_terms_has_chosen(terms, "batch_while_busy")) settings->batch_while_busy = true;
     dlab_fit_retry_timeout(terms, &settings->clients.retry_timeout);
-    dlab_driver_fit(&settings->client_driver, terms);
     return DLAB_OK;
 }
 

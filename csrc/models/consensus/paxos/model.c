@@ -103,7 +103,7 @@ static const dlab_field param_fields[] = {
                .when = "protocol = multi and fsync", .label = "Storage mode",
                .doc = "async: a server writes its votes in the background; batched: it sends and handles "
                       "nothing during an fsync, and then writes all votes that arrived meanwhile at once."),
-    DLAB_FIELD(params, batch_while_busy, .group = "Leader", .when = "protocol = multi",
+    DLAB_FIELD(params, batch_while_busy, .dflt = 1, .group = "Leader", .when = "protocol = multi",
                .label = "Batches while busy",
                .doc = "The leader sends the commands that arrived while it was busy in one message to each "
                       "acceptor, which answers once. A message holds at most 256 commands and 64 KiB."),
@@ -514,7 +514,7 @@ const dlab_model dlab_consensus_paxos = {
     .warn_all = warn,
     .steps = steps,
     .target = target,
-    .small = "clients=1 keys=1 acceptors=3 operations=2 timeouts=0",
+    .small = "clients=1 keys=1 acceptors=3 operations=2 timeouts=0 batch_while_busy=false",
     .recipes = dlab_paxos_recipes,
     .adapter = &dlab_paxos_adapter,
     .results_version = 3,

@@ -27,6 +27,7 @@
 #include "engine/protocol/trial_series.h"
 #include "engine/protocol/wall_clocks.h"
 #include "engine/protocol/warmup.h"
+#include "engine/sim/sites.h"
 
 DLAB_DEFINE_BUGS(DLAB_RAFT_BUGS);
 DLAB_DEFINE_VIOLATION_FIELDS(DLAB_RAFT_INVARIANTS);
@@ -79,9 +80,10 @@ static const dlab_field param_fields[] = {
                .doc = "A server does not reply to a request for a vote in an earlier term, as in etcd. In "
                       "the Raft paper it "
                       "refuses, and so tells the candidate the current term."),
-    DLAB_FIELD(params, cold_start, .dflt = 1,
-               .doc = "The run begins with an election. Otherwise server 0 leads from the start, as it does "
-                      "in a graph without cold_start. An exhaustive search always begins without a leader."),
+    DLAB_FIELD(params, cold_start,
+               .doc =
+                   "The run begins with an election. Otherwise server 0 leads from the start. An exhaustive "
+                   "search always begins without a leader."),
     DLAB_GROUP(params, clients, client_fields),
     DLAB_GROUP(params, client_driver, dlab_driver_fields, .when = "clients != 0"),
     DLAB_FIELD(params, endpoint, .choices = DLAB_NAMES(DLAB_RAFT_ENDPOINTS), .when = "clients != 0",
@@ -123,9 +125,7 @@ static const dlab_when conditions[] = {
     DLAB_WHEN("check_quorum ignore_stale_votes", CONTESTED),
     DLAB_WHEN("batch batch_bytes", "result.max_backlog > 1 or result.back_offs or " DISTURBED),
     DLAB_WHEN("log_backtrack", "result.back_offs or " DISTURBED),
-    /* The default capacity is too small for a larger snapshot_every. */
-    DLAB_WHEN("log_capacity",
-              "result.snapshots or snapshot_every > 4095 or divergence or rival_entries or " DISTURBED),
+    DLAB_WHEN("log_capacity", "result.snapshots or divergence or rival_entries or " DISTURBED),
     DLAB_WHEN("chunk_bytes stream_snapshots", "result.snapshots"),
     DLAB_WHEN("backend_interval fsync_spread", "upon fsync"),
     DLAB_WHEN("batch_while_busy", "processing or fsync or storage != sync or " DISTURBED),
@@ -145,10 +145,40 @@ static const dlab_field metric_fields[] = {
     DLAB_END,
 };
 
-static dlab_raft raft_of(const params *p)
+/* The surroundings of the protocol. Only a run has a context, which knows the map and the host. */
+static dlab_raft_surroundings surroundings_of(const params *p, const dlab_ctx *ctx)
+{
+    const dlab_clients *clients = &p->clients.basic;
+    const double rate = clients->clients != 0 ? dlab_client_load(clients) : 0;
+    dlab_raft_surroundings surroundings = { .costs = &p->costs,
+                                            .has_disk = dlab_takes_time(&p->disks.fsync),
+                                            .followers_take_writes = p->endpoint != DLAB_RAFT_ENDPOINT_LEADER,
+                                            .keys = clients->keys,
+                                            .read_rate = rate * clients->read_fraction,
+                                            .write_rate = rate * (1 - clients->read_fraction) };
+    if (ctx == NULL) return surroundings;
+    surroundings.round_trip =
+        dlab_network_longest_round_trip(&p->trial.network, (uint32_t)(p->nodes + p->outsiders), ctx->pool);
+    if (ctx->port != NULL) {
+        surroundings.read_rate = ctx->port->demand.read_rate;
+        surroundings.write_rate = ctx->port->demand.write_rate;
+    }
+    return surroundings;
+}
+
+/* The protocol's parameters, with a value for each that is left open. */
+static dlab_raft_params protocol_of(const params *p, const dlab_ctx *ctx)
+{
+    const dlab_raft_surroundings surroundings = surroundings_of(p, ctx);
+    dlab_raft_params protocol = p->raft;
+    dlab_raft_derive(&protocol, &surroundings);
+    return protocol;
+}
+
+static dlab_raft raft_of(const params *p, const dlab_ctx *ctx)
 {
     const uint32_t servers = (uint32_t)(p->nodes + p->outsiders);
-    dlab_raft raft = { .p = p->raft,
+    dlab_raft raft = { .p = protocol_of(p, ctx),
                        .servers = servers,
                        .clients = dlab_retrying_client_rules_of(&p->clients, servers),
                        .members = { .voters = (UINT32_C(1) << p->nodes) - 1 },
@@ -207,7 +237,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
     metrics *m = metrics_;
-    dlab_raft raft = raft_of(p);
+    dlab_raft raft = raft_of(p, ctx);
     raft.established = !p->cold_start;
     raft.disks_may_rot = disks_may_rot(p, ctx->pool);
     raft.clients.driver = &p->client_driver;
@@ -277,13 +307,14 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     if (!p->cold_start && (p->raft.initial_logs.divergence > 0 || p->raft.initial_logs.rival_entries > 0))
         return dlab_fail(err, DLAB_EINVAL,
                          "divergence and rival_entries describe a cluster without a leader: set cold_start");
-    if (dlab_retrying_clients_check(&p->clients, err) || dlab_raft_params_check(&p->raft, p->nodes, err))
+    const dlab_raft_params protocol = protocol_of(p, NULL); /* a run only enlarges the log */
+    if (dlab_retrying_clients_check(&p->clients, err) || dlab_raft_params_check(&protocol, p->nodes, err))
         return err->code;
     if (dlab_raft_driver_check(&p->driver, servers, pool, err)) return err->code;
     return dlab_trial_check(&p->trial, servers, servers + dlab_client_count(&p->clients.basic), pool, err);
 }
 
-/* A run begins without a leader. The earliest of n uniform timers ends after 1 / (n + 1) of their spread. */
+/* A cold start has no leader. The earliest of n uniform timers ends after 1 / (n + 1) of their spread. */
 static void warn_of_first_election(const params *p, dlab_warnings *to)
 {
     if (p->driver.stop_at_leader || p->nodes == 1 || !p->cold_start) return;
@@ -347,7 +378,7 @@ static double steps(const void *params_, const dlab_pool *pool)
 
 static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab_error *err)
 {
-    const dlab_raft raft = raft_of(params_);
+    const dlab_raft raft = raft_of(params_, NULL);
     dlab_raft_search_target *search_target = dlab_arena_alloc(arena, 1, sizeof *search_target, err);
     if (search_target == NULL) return DLAB_ENOMEM;
     search_target->asks = ((const params *)params_)->driver.change_rate > 0 ? DLAB_RAFT_ASK_CHANGES : 0;
@@ -373,13 +404,8 @@ static int fit_terms(params *p, const dlab_demand *demand, dlab_error *err)
     p->clients.cas_fraction = 0;
     p->clients.basic.op_timeout = terms->timeout;
     dlab_fit_retry_timeout(terms, &p->clients.retry_timeout);
-    dlab_driver_fit(&p->client_driver, terms);
-    const dlab_raft_surroundings surroundings = {
-        .costs = &p->costs,
-        .has_disk = dlab_takes_time(&p->disks.fsync),
-        .followers_take_writes = p->endpoint != DLAB_RAFT_ENDPOINT_LEADER,
-    };
-    return dlab_raft_fit_terms(&p->raft, demand, &surroundings, err);
+    const dlab_raft_surroundings surroundings = surroundings_of(p, NULL);
+    return dlab_raft_fit_terms(&p->raft, terms, &surroundings, err);
 }
 
 extern const dlab_model dlab_consensus_raft;
@@ -398,8 +424,7 @@ static int fit(void *params_, const dlab_demand *demand, dlab_error *err)
 {
     params *p = params_;
     if (dlab_raft_component_check(&p->driver, demand, err)) return err->code;
-    if (demand->terms == NULL || !dlab_terms_has_chosen(demand->terms, "cold_start"))
-        p->cold_start &= demand->cold;
+    if (demand->cold) p->cold_start = true;
     if (demand->terms != NULL && fit_terms(p, demand, err)) return err->code;
     return dlab_trial_fit(&p->trial, &p->clients.basic, p->nodes + p->outsiders, demand, err);
 }
@@ -504,7 +529,8 @@ const dlab_model dlab_consensus_raft = {
     .steps = steps,
     .target = target,
     .small = "timeouts=2 nodes=3 clients=0 keys=1 pre_vote=false check_quorum=false batch=1 pipeline=1 "
-             "log_capacity=16 snapshot_every=15",
+             "log_capacity=16 snapshot_every=15 cold_start=true storage=sync batch_while_busy=false "
+             "commit_notice=at_once append_resend=eager stream_snapshots=false chunk_bytes=1024",
     .recipes = dlab_raft_recipes,
     .adapter = &adapter,
     .results_version = 3,

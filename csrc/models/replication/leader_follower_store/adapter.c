@@ -39,8 +39,6 @@ static int fit_protocol(dlab_leader_follower_store_params *store, const dlab_ter
             fmax(store->heartbeat_interval, fmin(terms->round_trip, store->failover_timeout / 4));
 
     store->slow_follower = 1; /* all machines are alike */
-    if (!dlab_terms_has_chosen(terms, "apply_time"))
-        store->apply_time = (dlab_distribution){ .kind = DLAB_DIST_CONSTANT };
     return DLAB_OK;
 }
 
@@ -61,9 +59,7 @@ static int apply_terms(leader_follower_params *row, const dlab_terms *terms, dla
     row->driver.applications = 1; /* in each group of clients */
     row->driver.beside_servers = false;
     if (!dlab_terms_has_chosen(terms, "own_connections")) row->own_connections = true;
-    if (!dlab_terms_has_chosen(terms, "batch_while_busy")) row->batch_while_busy = true;
     dlab_fit_retry_timeout(terms, &row->retry_timeout);
-    dlab_driver_fit(&row->client_driver, terms);
     /* The clients of the other stores wait for their retry too, when no server names a leader. */
     if (row->retry_timeout > 0 && !dlab_terms_has_chosen(terms, "retry_delay"))
         row->timing.retry_delay = row->retry_timeout;

@@ -52,8 +52,8 @@ const dlab_field dlab_leader_follower_store_fields[] = {
                .label = "Replay workers",
                .doc = "Number of writes that a follower replays at the same time. They commit in order, so a "
                       "slow one holds up those behind it."),
-    DLAB_FIELD(dlab_leader_follower_store_params, apply_time, .is_assumption = true, DLAB_TIME,
-               .text = "exponential(0.9ms)", .low = 1e-4, .high = 0.01, .label = "Replay time per write",
+    DLAB_FIELD(dlab_leader_follower_store_params, apply_time, .is_assumption = true, DLAB_TIME, .text = "0",
+               .low = 1e-4, .high = 0.01, .label = "Replay time per write",
                .doc = "Time a worker of a follower takes to replay a write."),
     DLAB_FIELD(dlab_leader_follower_store_params, apply_conflicts, DLAB_SHARE, .high = 1,
                .label = "Writes that conflict in replay",

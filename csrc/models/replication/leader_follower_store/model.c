@@ -26,7 +26,8 @@
     X(NONE, "none", "The store as it should be.", NULL, NULL)                                               \
     X(PROMOTE_LAGGARD, "promote_laggard", "A new leader is chosen without a look at how much it has.",      \
       "acknowledged_writes_kept",                                                                           \
-      CRASHES "ack=majority followers=4 slow_follower=100 delay=2ms duration=20 reps=10")                   \
+      CRASHES "ack=majority followers=4 apply_time=exponential(0.9ms) slow_follower=100 "                   \
+              "delay=2ms duration=20 reps=10")                                                              \
     X(ACK_BEFORE_SHIP, "ack_before_ship", "The leader acknowledges a write before its followers have it.",  \
       "acknowledged_writes_kept", PARTITIONS "ack=majority delay=20ms duration=20 reps=10")                 \
     X(NO_FENCING, "no_fencing", "A leader that was replaced goes on acknowledging writes.", "one_leader",   \
@@ -91,7 +92,7 @@ static const dlab_field param_fields[] = {
     DLAB_GROUP(params, costs, dlab_cost_fields),
     DLAB_GROUP(params, network, dlab_leader_follower_store_link_fields),
     DLAB_FIELD(params, fsync_spread, DLAB_FSYNC_SPREAD, .when = "fsync", .group = "Disks"),
-    DLAB_FIELD(params, batch_while_busy, .when = "followers and upon processing",
+    DLAB_FIELD(params, batch_while_busy, .dflt = 1, .when = "followers and upon processing",
                .group = "Timing of the log", .label = "Batches while busy",
                .doc = "The leader ships together the writes that arrived while it was busy, and a follower "
                       "confirms them once. Otherwise each write has messages of its own."),
@@ -430,7 +431,8 @@ const dlab_model dlab_replication_leader_follower_store = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "replication.leader_follower_store",
-    .headline = "x=write_rate:500:1000 y=lag_p99 by=apply_workers:1|2 reads=0 reps=6",
+    .headline =
+        "x=write_rate:500:1000 y=lag_p99 by=apply_workers:1|2 apply_time=exponential(0.9ms) reads=0 reps=6",
     .failures = "violations lost two_leaders 1-success_ratio unavailability read_your_writes monotonic_reads",
     .essentials = "followers ack read_routing write_rate apply_time crash_rate",
     .conditions = dlab_leader_follower_store_conditions,

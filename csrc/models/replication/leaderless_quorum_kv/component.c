@@ -14,10 +14,6 @@ void dlab_leaderless_quorum_kv_apply_terms(dlab_leaderless_quorum_kv_params *sto
         store->r = terms->read_path == DLAB_READ_PATH_REPLICA ? 1 : store->n / 2 + 1;
     if (!dlab_terms_has_chosen(terms, "w") && !has_quorums) store->w = store->n / 2 + 1;
     store->replica_timeout = dlab_terms_timeout(terms, "replica_timeout", store->replica_timeout);
-    if (!dlab_terms_has_chosen(terms, "storage")) store->storage = DLAB_LEADERLESS_QUORUM_KV_STORAGE_ASYNC;
-    if (!dlab_terms_has_chosen(terms, "drop_late_replies"))
-        store->drop_late_replies = isfinite(leaderless_query_timeout(store)) &&
-                                   store->coordinator != DLAB_LEADERLESS_QUORUM_KV_BY_CLIENT;
     /* A single lost message must not count against a server that answers other requests. */
     if (dlab_terms_has_chosen(terms, "failure_timeout") ||
         store->coordinator == DLAB_LEADERLESS_QUORUM_KV_BY_CLIENT)

@@ -6,7 +6,7 @@
 
 #include "models/replication/leaderless_quorum_kv/leaderless_quorum_kv.h"
 
-/* Set n, r, w, storage and the failure detector, unless the design has chosen them. */
+/* Set n, r, w and the failure detector, unless the design has chosen them. */
 void dlab_leaderless_quorum_kv_apply_terms(dlab_leaderless_quorum_kv_params *store, bool has_quorums,
                                            const dlab_terms *terms);
 

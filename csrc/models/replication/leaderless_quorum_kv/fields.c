@@ -3,7 +3,7 @@
 
 #include <distlab/vocabulary.h>
 
-#include "models/replication/leaderless_quorum_kv/leaderless_quorum_kv.h"
+#include "models/replication/leaderless_quorum_kv/internal.h"
 
 #define SECONDS .unit = "s", .min = 1e-3, .max = 1e6, .log_scale = true
 #define REPLICAS .min = 1, .max = DLAB_LEADERLESS_QUORUM_KV_REPLICAS_MAX, .low = 1, .high = 7
@@ -114,11 +114,12 @@ const dlab_field dlab_leaderless_quorum_kv_fields[] = {
         .doc = "Time between fsyncs. A power cut loses the writes since the last one, and a killed process "
                "does not. 0: each write is on disk before it is acknowledged."),
     DLAB_FIELD(dlab_leaderless_quorum_kv_params, fsync_spread, DLAB_FSYNC_SPREAD),
-    DLAB_FIELD(dlab_leaderless_quorum_kv_params, storage,
-               .choices = DLAB_NAMES(DLAB_LEADERLESS_QUORUM_KV_STORAGES), .label = "Storage mode",
-               .doc = "sync: a server waits for each fsync, and drops a client's operation when the next one "
-                      "arrives; async: it goes on with all operations, and writes share the fsyncs of a "
-                      "commit log."),
+    DLAB_FIELD(
+        dlab_leaderless_quorum_kv_params, storage, .choices = DLAB_NAMES(DLAB_LEADERLESS_QUORUM_KV_STORAGES),
+        .dflt = DLAB_LEADERLESS_QUORUM_KV_STORAGE_ASYNC, .when = "conflict = lww", .label = "Storage mode",
+        .doc = "sync: a server waits for each fsync, and drops a client's operation when the next one "
+               "arrives; async: it goes on with all operations, and writes share the fsyncs of a "
+               "commit log. With siblings it is always sync."),
 
     DLAB_FIELD(dlab_leaderless_quorum_kv_params, failure_timeout, DLAB_TIMER, .dflt = INFINITY,
                DLAB_OFF(INFINITY), .low = 1, .high = 60, .group = "Replicas that do not answer",
@@ -141,7 +142,7 @@ const dlab_field dlab_leaderless_quorum_kv_fields[] = {
     DLAB_FIELD(dlab_leaderless_quorum_kv_params, drop_late_writes,
                .doc = "A replica ignores a write that was sent more than replica_timeout ago by the wall "
                       "clocks, as after a pause. It then needs a hint or a repair."),
-    DLAB_FIELD(dlab_leaderless_quorum_kv_params, drop_late_replies,
+    DLAB_FIELD(dlab_leaderless_quorum_kv_params, drop_late_replies, .dflt = 1,
                .when = "(replica_timeout or read_timeout) and coordinator != client",
                .doc =
                    "A coordinating server spends no time on a replica's reply to a read that has timed out. "
@@ -161,12 +162,31 @@ const dlab_field dlab_leaderless_quorum_kv_fields[] = {
                .doc =
                    "A read first only compares its replicas' copies, as Cassandra does with digests. If they "
                    "differ, it asks these replicas again for their data, which takes another round trip."),
-    DLAB_FIELD(dlab_leaderless_quorum_kv_params, retry_timeout, DLAB_TIMER, .dflt = INFINITY,
+    DLAB_FIELD(dlab_leaderless_quorum_kv_params, retry_timeout, DLAB_TIMER, .dflt = 0.3,
+               .when =
+                   "conflict = lww and (not delete_fraction or coordinator = client or timestamps = client)",
                DLAB_OFF(INFINITY), .low = 0.05, .high = 10, .group = "Clients",
                .doc = "Time without a reply after which a client sends its operation again, also after a "
                       "refusal. A repeated write keeps its timestamp. None: it sends each operation once."),
     DLAB_END,
 };
+
+dlab_leaderless_quorum_kv_params
+dlab_leaderless_quorum_kv_in_effect(const dlab_leaderless_quorum_kv_params *given)
+{
+    dlab_leaderless_quorum_kv_params settings = *given;
+    if (isinf(leaderless_query_timeout(given)) || given->coordinator == DLAB_LEADERLESS_QUORUM_KV_BY_CLIENT)
+        settings.drop_late_replies = false;
+    /* A server would give a repeated delete a new timestamp. */
+    if (given->delete_fraction > 0 && given->coordinator != DLAB_LEADERLESS_QUORUM_KV_BY_CLIENT &&
+        given->timestamps != DLAB_LEADERLESS_QUORUM_KV_STAMP_CLIENT)
+        settings.retry_timeout = INFINITY;
+    if (given->conflict == DLAB_LEADERLESS_QUORUM_KV_SIBLINGS) {
+        settings.storage = DLAB_LEADERLESS_QUORUM_KV_STORAGE_SYNC;
+        settings.retry_timeout = INFINITY;
+    }
+    return settings;
+}
 
 /* The name of a parameter whose value only a coordinating server can follow; NULL if there is none. */
 static const char *need_of_coordinating_servers(const dlab_leaderless_quorum_kv_params *settings)
@@ -203,12 +223,6 @@ static int check_mechanisms(const dlab_leaderless_quorum_kv_params *settings, dl
         return dlab_fail(err, DLAB_EINVAL,
                          "failure_timeout = %g s must be at least twice heartbeat_interval = %g s",
                          settings->failure_timeout, settings->heartbeat_interval);
-    if (isfinite(settings->retry_timeout) && settings->delete_fraction > 0 &&
-        settings->coordinator != DLAB_LEADERLESS_QUORUM_KV_BY_CLIENT &&
-        settings->timestamps != DLAB_LEADERLESS_QUORUM_KV_STAMP_CLIENT)
-        return dlab_fail(
-            err, DLAB_EINVAL,
-            "with a retry_timeout, a repeated delete would get a new timestamp: set timestamps = client");
     return DLAB_OK;
 }
 

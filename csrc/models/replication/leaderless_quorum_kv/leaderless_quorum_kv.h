@@ -175,6 +175,10 @@ const char *dlab_leaderless_quorum_kv_need_of_machines(const dlab_leaderless_quo
 int dlab_leaderless_quorum_kv_params_check(const dlab_leaderless_quorum_kv_params *p, int64_t servers,
                                            const dlab_clients *clients, bool has_quorums, dlab_error *err);
 
+/* The settings without those mechanisms that are on by default, but cannot work with the others. */
+dlab_leaderless_quorum_kv_params
+dlab_leaderless_quorum_kv_in_effect(const dlab_leaderless_quorum_kv_params *given);
+
 /* Planted bugs. */
 typedef struct dlab_leaderless_quorum_kv_bugs {
     bool forgets_write_back; /* a read replies before the value it found is on w replicas */

@@ -138,7 +138,7 @@ static const dlab_field metric_fields[] = {
 
 static dlab_leaderless_quorum_kv store_of(const params *p)
 {
-    return (dlab_leaderless_quorum_kv){ .p = p->store,
+    return (dlab_leaderless_quorum_kv){ .p = dlab_leaderless_quorum_kv_in_effect(&p->store),
                                         .value_size = p->value_size,
                                         .servers = (uint32_t)p->nodes,
                                         .clients = dlab_client_rules_of(&p->clients, (uint32_t)p->nodes),
@@ -147,15 +147,6 @@ static dlab_leaderless_quorum_kv store_of(const params *p)
                                                   .forgets_deletes = p->bug == BUG_TOMBSTONE_COLLECTED_EARLY,
                                                   .counts_hints = p->bug == BUG_HINT_COUNTS_AS_WRITE,
                                                   .ignores_context = p->bug == BUG_CONTEXT_IGNORED } };
-}
-
-/* The longest mean round trip in s; 0 if the map is invalid, which check() reports. */
-static double longest_round_trip(const params *p, const dlab_pool *pool)
-{
-    dlab_error ignored = { .code = DLAB_OK };
-    dlab_sites sites;
-    if (dlab_sites_read(&sites, &p->trial.network, (uint32_t)p->nodes, pool, &ignored)) return 0;
-    return fmin(dlab_sites_longest_round_trip(&sites), 1e6); /* the mean of a heavy tail may be infinite */
 }
 
 /* Give the store what a run has, and a search has not. */
@@ -171,7 +162,7 @@ static int equip(dlab_leaderless_quorum_kv *store, const params *p, dlab_ctx *ct
         store->quorums = rule;
         store->pins_replicas = p->store.n == p->nodes;
     }
-    const bool has_machines = dlab_leaderless_quorum_kv_need_of_machines(&p->store) != NULL;
+    const bool has_machines = dlab_leaderless_quorum_kv_need_of_machines(&store->p) != NULL;
     if (has_machines && dlab_leaderless_quorum_kv_open_machines(store, ctx)) return ctx->err.code;
     if (dlab_leaderless_quorum_kv_measure_distances(store, &p->trial.network, ctx)) return ctx->err.code;
     store->clients.driver = &p->client_driver;
@@ -196,7 +187,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
         .kv = &kv, .m = &m->seen, .sample_interval = p->sample_interval, .from = dlab_ns(p->trial.warmup)
     };
     monitor.forgets = !dlab_leaderless_quorum_kv_keeps_writes(p, ctx->pool);
-    monitor.round_trip = longest_round_trip(p, ctx->pool);
+    monitor.round_trip = dlab_network_longest_round_trip(&p->trial.network, kv.servers, ctx->pool);
     kv.monitor = &monitor;
     if (dlab_leaderless_quorum_kv_monitor_open(&monitor, dlab_trial_has_crashes(&p->trial, ctx->pool), ctx))
         return ctx->err.code;
@@ -254,7 +245,8 @@ static int check_size(const params *p, dlab_error *err)
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
     const params *p = params_;
-    if (dlab_leaderless_quorum_kv_params_check(&p->store, p->nodes, &p->clients, p->quorum_system.count > 0,
+    const dlab_leaderless_quorum_kv_params store = dlab_leaderless_quorum_kv_in_effect(&p->store);
+    if (dlab_leaderless_quorum_kv_params_check(&store, p->nodes, &p->clients, p->quorum_system.count > 0,
                                                err))
         return err->code;
     if (p->client_driver.kind == DLAB_DRIVER_CASSANDRA &&
@@ -345,10 +337,11 @@ static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab
     const params *p = params_;
     if (p->quorum_system.count > 0)
         return dlab_fail(err, DLAB_EINVAL, "a search cannot take quorum_system: use r and w");
-    const char *needs_machines = dlab_leaderless_quorum_kv_need_of_machines(&p->store);
-    if (needs_machines != NULL)
-        return dlab_fail(err, DLAB_EINVAL, "in a search, %s must keep its default", needs_machines);
     const dlab_leaderless_quorum_kv kv = store_of(p);
+    const char *needs_machines = dlab_leaderless_quorum_kv_need_of_machines(&kv.p);
+    if (needs_machines != NULL)
+        return dlab_fail(err, DLAB_EINVAL, "a search cannot follow this value of %s: leave it out",
+                         needs_machines);
     dlab_leaderless_quorum_kv_search_target *search_target =
         dlab_arena_alloc(arena, 1, sizeof *search_target, err);
     if (search_target == NULL) return DLAB_ENOMEM;
@@ -383,9 +376,10 @@ static int fit(void *params_, const dlab_demand *demand, dlab_error *err)
     if (demand->terms != NULL) {
         p->nodes = demand->terms->nodes;
         p->value_size = demand->terms->value_size;
-        dlab_driver_fit(&p->client_driver, demand->terms);
-        if (p->client_driver.kind != DLAB_DRIVER_CASSANDRA) /* which does not resend */
+        if (p->client_driver.kind != DLAB_DRIVER_CASSANDRA)
             dlab_fit_retry_timeout(demand->terms, &p->store.retry_timeout);
+        else if (!dlab_terms_has_chosen(demand->terms, "retry_timeout"))
+            p->store.retry_timeout = INFINITY; /* that driver does not resend */
         dlab_leaderless_quorum_kv_apply_terms(&p->store, p->quorum_system.count > 0, demand->terms);
     }
     return dlab_trial_fit(&p->trial, &p->clients, p->nodes, demand, err);
@@ -463,7 +457,8 @@ const dlab_model dlab_replication_leaderless_quorum_kv = {
     .steps = steps,
     .target = target,
     .small = "nodes=2 n=2 r=1 w=2 clients=2 keys=1 coordinator=client timestamps=quorum write_back=true "
-             "read_repair=none replica_timeout=none hint_ttl=0 anti_entropy=none timeouts=0 operations=3",
+             "read_repair=none replica_timeout=none hint_ttl=0 anti_entropy=none timeouts=0 operations=3 "
+             "storage=sync retry_timeout=none drop_late_replies=false",
     .recipes = recipes,
     .adapter = &adapter,
     .results_version = 3,

@@ -167,6 +167,7 @@ CLUSTER = Product(
             "etcd shortens its first election and the model does not: set warmup above twice "
             "election-timeout.",
             (given("election_timeout") * 2 > given("warmup") + given("duration") * NOTABLE)
+            & given("cold_start")
             & ~given("stop_at_leader"),
         ),
         Omission(

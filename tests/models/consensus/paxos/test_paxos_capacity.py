@@ -32,6 +32,7 @@ def test_a_log_of_a_given_capacity_limits_the_throughput() -> None:
     assert 32 / (2 * DELAY) <= run.throughput <= 1.02 * 64 / (2 * DELAY)
 
 
+@pytest.mark.former_defaults
 @pytest.mark.filterwarnings("error")
 def test_repeated_commands_that_fill_the_default_log_are_reported() -> None:
     """Clients hardly think, and repeat each command while its reply is on the way."""

@@ -8,7 +8,10 @@ import pytest
 
 import distlab as dl
 
-pytestmark = pytest.mark.may_warn("event: still open when a run ended", "left_out", "warmup")
+pytestmark = [
+    pytest.mark.former_defaults,
+    pytest.mark.may_warn("event: still open when a run ended", "left_out", "warmup"),
+]
 RAFT = "consensus.raft"
 QUICK = {"nodes": 3, "heal_time": 0, "check_history": False}
 SLOW_TIMERS = {"election_timeout": 1, "election_spread": 0.5, "heartbeat_interval": 0.1}

@@ -7,6 +7,7 @@ import pytest
 
 import distlab as dl
 import stores
+from former_defaults import FORMER_COMPONENT
 
 RAFT = "consensus.raft"
 THREE = {"nodes": 3}
@@ -135,7 +136,8 @@ def test_lost_effects_are_the_writes_acknowledged_by_a_lost_log(
 def test_retries_break_the_history_of_users_but_not_that_of_raft(attempts: int, linearizable: int) -> None:
     for seed in range(3):
         graph = {"timeout": "10ms", "max_attempts": attempts, "keys": 2, "arrival_rate": 100, "jobs": 4000}
-        result = run({"fsync": "exponential(2ms)"}, **graph, check_history=True, seed=seed)
+        raft = FORMER_COMPONENT["consensus.raft"] | {"fsync": "exponential(2ms)"}
+        result = run(raft, **graph, check_history=True, seed=seed)
         assert (result["db.is_linearizable"], result.is_linearizable) == (1, linearizable)
 
 

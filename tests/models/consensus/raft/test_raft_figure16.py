@@ -14,6 +14,8 @@ import pytest
 
 import distlab as dl
 
+pytestmark = pytest.mark.former_defaults
+
 sys.path.insert(0, str(Path(__file__).parents[4] / "benchmarks"))
 figure16 = pytest.importorskip("figure16", reason="optional: benchmarks are not here")
 DELAY, STALE, NEVER, downtimes = figure16.DELAY, figure16.STALE, figure16.NEVER, figure16.downtimes

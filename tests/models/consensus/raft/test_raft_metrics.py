@@ -8,7 +8,7 @@ import pytest
 import distlab as dl
 from exact_rows import exact_rows
 
-pytestmark = pytest.mark.may_warn("setting: leader_crash", "warmup")
+pytestmark = [pytest.mark.former_defaults, pytest.mark.may_warn("setting: leader_crash", "warmup")]
 YES, NO = 0, 1  # the codes of verdicts
 CALM = {"heal_time": 0, "warmup": 0.5, "duration": 3, "check_history": False}
 

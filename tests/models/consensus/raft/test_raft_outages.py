@@ -8,12 +8,15 @@ import pytest
 
 import distlab as dl
 
-pytestmark = pytest.mark.may_warn(
-    "event: ends before the leader is replaced",
-    "event: still open when a run ended",
-    "guarantee",
-    "unsettled",
-)
+pytestmark = [
+    pytest.mark.former_defaults,
+    pytest.mark.may_warn(
+        "event: ends before the leader is replaced",
+        "event: still open when a run ended",
+        "guarantee",
+        "unsettled",
+    ),
+]
 RAFT = "consensus.raft"
 ETCD = {"election_timeout": 1, "election_spread": 1, "heartbeat_interval": 0.1}
 

@@ -8,6 +8,8 @@ import pytest
 
 import distlab as dl
 
+pytestmark = pytest.mark.former_defaults
+
 RTT = 0.01
 # One message at a time decides, so nothing else is under way: no clients, no heartbeat before the end.
 QUIET = {

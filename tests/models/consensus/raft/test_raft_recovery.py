@@ -4,7 +4,7 @@ import pytest
 
 import distlab as dl
 
-pytestmark = pytest.mark.may_warn("warmup")
+pytestmark = [pytest.mark.former_defaults, pytest.mark.may_warn("warmup")]
 RAFT = "consensus.raft"
 
 

@@ -7,6 +7,8 @@ import pytest
 
 import distlab as dl
 
+pytestmark = pytest.mark.former_defaults
+
 sys.path.insert(0, str(Path(__file__).parents[4] / "benchmarks"))
 soak = pytest.importorskip("soak", reason="optional: benchmarks are not here")
 

@@ -7,7 +7,7 @@ import pytest
 
 import distlab as dl
 
-pytestmark = pytest.mark.may_warn("left_out")
+pytestmark = [pytest.mark.former_defaults, pytest.mark.may_warn("left_out")]
 
 
 def new_leaders(pauses: int, lasts: float, gap: float, reps: int, **settings: Any) -> np.ndarray:

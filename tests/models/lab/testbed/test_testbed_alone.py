@@ -59,9 +59,9 @@ def make_design(name: str, chosen: dict[str, Any]) -> str:
 
 
 def run_both_sides(
-    name: str, chosen: dict[str, Any], situation: dict[str, str], hidden: str = ""
+    name: str, chosen: dict[str, Any], situation: dict[str, str], **only_alone: Any
 ) -> tuple[dl.Sweep, dl.Sweep]:
-    """Return repeated runs on the test bed and alone. The latter lack the default that is `hidden`."""
+    """Return repeated runs on the test bed and alone. Only the latter have the settings `only_alone`."""
     design = make_design(name, chosen)
     is_primary = design.startswith(PRIMARY)
     if design.startswith(LEADERLESS):  # any server stands for a leader or follower
@@ -80,7 +80,7 @@ def run_both_sides(
         own["cas_fraction"] = 0
     given = chosen if "." in name else dict(dl.preset(name, **chosen))
     given = {key: value for key, value in given.items() if key not in TRANSLATED}
-    defaults = {key: value for key, value in on_bed.design_defaults().items() if key != hidden}
+    defaults = on_bed.design_defaults() | only_alone
     return on_bed, dl.sweep(fitted.model, **given | defaults | own | shared)
 
 
@@ -107,8 +107,9 @@ def test_a_design_does_the_same_alone(design: str, situation: str) -> None:
 
 @pytest.mark.parametrize("design", ["raft", "paxos", "primary_majority"])
 @pytest.mark.exact_rows
-def test_the_comparison_notices_a_default_that_is_not_shown(design: str) -> None:
-    assert list_differences(*run_both_sides(*DESIGNS[design], SITUATIONS["fast_disks"], "batch_while_busy"))
+def test_the_comparison_notices_a_default_that_differs(design: str) -> None:
+    sides = run_both_sides(*DESIGNS[design], SITUATIONS["fast_disks"], batch_while_busy=False)
+    assert list_differences(*sides)
 
 
 @pytest.mark.parametrize("design", DESIGNS)

@@ -129,7 +129,7 @@ def test_labels_and_tables_name_what_differs(tmp_path: Path) -> None:
     for shown in (sweep, sweep.compare("model"), of_two, pickle.loads(pickle.dumps(of_two))):
         for text in (str(shown), shown._repr_html_()):
             assert "copies" in text.partition("Choices that differ:")[2].partition("Timers and")[0]
-            assert "pipeline=4096" in text
+            assert "failure_timeout=500 ms" in text
 
 
 def test_a_choice_that_changes_along_another_axis_is_qualified() -> None:

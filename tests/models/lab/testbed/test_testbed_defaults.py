@@ -25,9 +25,9 @@ def test_a_run_has_the_defaults_but_not_the_machines() -> None:
 
 @pytest.mark.parametrize("choice", [True, False])
 def test_what_the_design_has_chosen_is_no_default(choice: bool) -> None:
-    assert dl.run(BED, model=PRIMARY, **SHORT).design_defaults()["batch_while_busy"] is True
-    run = dl.run(BED, model=dl.setup(PRIMARY, batch_while_busy=choice), **SHORT)
-    assert "batch_while_busy" not in run.design_defaults()
+    assert dl.run(BED, model=PRIMARY, **SHORT).design_defaults()["own_connections"] is True
+    run = dl.run(BED, model=dl.setup(PRIMARY, own_connections=choice), **SHORT)
+    assert "own_connections" not in run.design_defaults()
     assert not run.warnings
 
 
@@ -46,7 +46,7 @@ def test_a_table_has_a_line_for_each_design() -> None:
         of_raft, of_primary = str(result).split("Defaults of the test bed for ")[1:]
         assert of_raft.startswith("A: ")
         assert "election_timeout varies" in of_raft
-        assert "batch_while_busy=True" in of_primary
+        assert "own_connections=True" in of_primary
     assert "election_timeout" not in sweep.design_defaults({"model": "A", "delay": "1ms"})
     assert sweep.design_defaults(1)["election_timeout"] == pytest.approx(0.4)
     assert "Defaults of the test bed: " in str(sweep.sel(model="B"))

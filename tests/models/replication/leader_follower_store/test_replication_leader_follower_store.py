@@ -12,7 +12,7 @@ import pytest
 
 import distlab as dl
 
-pytestmark = pytest.mark.may_warn("overload")
+pytestmark = [pytest.mark.former_defaults, pytest.mark.may_warn("overload")]
 MODEL = "replication.leader_follower_store"
 YES = 0  # verdict
 STORM: dict[str, Any] = {

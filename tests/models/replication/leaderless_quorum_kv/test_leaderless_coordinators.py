@@ -5,6 +5,8 @@ import pytest
 
 import distlab as dl
 
+pytestmark = pytest.mark.former_defaults
+
 STORE = "replication.leaderless_quorum_kv"
 THREE = {"nodes": 3, "delay": "10ms", "warmup": 0, "heal_time": 0, "check_history": False, "seed": 1}
 THREE |= {"anti_entropy": None}
@@ -202,7 +204,7 @@ def test_repeated_writes_take_effect_once():
 @pytest.mark.parametrize(
     ("settings", "error"),
     [
-        ({"conflict": "siblings", "storage": "async"}, "storage must keep its default"),
+        ({"conflict": "siblings", "handoff": "rounds"}, "handoff must keep its default"),
         ({"coordinator": "client", "hedge_quantile": 0.9}, "hedge_quantile needs a server"),
         ({"failure_timeout": 1}, "at least twice heartbeat_interval"),
         ({"retry_timeout": 1, "delete_fraction": 0.1}, "timestamps = client"),

@@ -10,6 +10,7 @@ SHORT = {"duration": 3, "heal_time": 0, "delay": "1ms", "seed": 1}
 pytestmark = pytest.mark.filterwarnings("ignore::distlab.DistlabWarning")
 
 
+@pytest.mark.former_defaults
 def test_what_a_write_costs():
     """Two trips of 1 ms, 2 ms in the card, 3 ms in the processor, and 4 fsyncs of 1 ms."""
     costs = {"node_bandwidth": 5e7, "processing": "3ms", "fsync": "1ms", "fsync_bytes": 30_000}

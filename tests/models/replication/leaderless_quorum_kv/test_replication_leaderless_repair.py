@@ -84,6 +84,7 @@ def test_a_sloppy_quorum_is_none() -> None:
 # --- Deletes
 
 
+@pytest.mark.former_defaults
 def test_only_deletes_older_than_the_grace_period_come_back() -> None:
     """A server misses ten seconds. When it is back, the others have forgotten the older deletes."""
     common = {

@@ -37,7 +37,7 @@ def repeated(
 
 
 def failover_preset(fault: str, **settings: Any) -> dl.Preset:
-    etcd = dl.preset("etcd", settings=settings, clients=1, client_pace=1, duration=40)
+    etcd = dl.preset("etcd", settings=settings, clients=1, client_pace=1, duration=40, cold_start=True)
     if fault == "kill":
         return etcd | {"leader_crash": FAULT_AT, "stop_at_leader": True}
     return etcd | {"faults": dl.faults(dl.fault(fault, node="leader", at=FAULT_AT)), "heal_time": 0}
@@ -90,7 +90,8 @@ def failover(timeout: int, members: int = 3, fault: str = "kill", heartbeat: int
 
 def rejoin_preset(away: float, **settings: Any) -> dl.Preset:
     cut = dl.faults(dl.fault("isolate", node="follower", at=6, lasts=away))
-    return dl.preset("etcd", settings=settings, clients=0, faults=cut, warmup=5, duration=14, heal_time=0)
+    run = {"cold_start": True, "warmup": 5, "duration": 14, "heal_time": 0}
+    return dl.preset("etcd", settings=settings, clients=0, faults=cut, **run)
 
 
 def predict_rejoin(**setting: Any) -> Values:

@@ -27,7 +27,8 @@ def think() -> None:
 def latency_preset(operation: str, delay: float, clients: int, **settings: Any) -> dl.Preset:
     load = {"clients": clients, "client_pace": clients / THINK, "read_fraction": int(operation == "read")}
     rig = {"delay": delay, "client_delay": 0, "fsync": 0}
-    return dl.preset("etcd", settings=settings, **load, **rig, warmup=10, duration=30, heal_time=0)
+    run = {"cold_start": True, "warmup": 10, "duration": 30, "heal_time": 0}
+    return dl.preset("etcd", settings=settings, **load, **rig, **run)
 
 
 def measure_latency(
@@ -62,6 +63,7 @@ def reads_preset(**settings: Any) -> dl.Preset:
         client_pace=CLIENTS / THINK,
         keys=len(KEYS),
         faults=dl.faults(dl.fault("isolate", node="leader", at=6, lasts=4)),
+        cold_start=True,
         warmup=5,
         duration=11,
         heal_time=0,

@@ -133,6 +133,10 @@ static void write_topology(dlab_drill *d)
         "name=store, workers=%d, queue=40, timeout=none, max_attempts=1, "
         "model=consensus.raft(nodes=%d, election_timeout=4, election_spread=1, heartbeat_interval=0.25, "
         "client_delay=%g, delay=%g, fsync=10ms, retry_timeout=1, sample_interval=%d, check_history=false, "
+        "storage=sync, batch_while_busy=false, commit_notice=at_once, append_resend=eager, "
+        "resend=on_timeout, "
+        "batch=64, pipeline=8, log_capacity=4096, snapshot_every=1000, chunk_bytes=1024, "
+        "stream_snapshots=false, "
         "changes=(time=0.5, ask=transfer to, node=%d",
         CACHE_WAITS, INTERVAL, CONNECTIONS, SERVERS, CLIENT_DELAY, SERVER_DELAY, INTERVAL, s->leader - S1);
     for (const dlab_drill_move *m = d->moves; m < d->moves + d->move_count; m++)

@@ -130,7 +130,8 @@ static const char *const setups[STORES] = {
     "check_history=true",
     "consensus.raft(nodes=3, clients=12, client_pace=300, keys=2, read_fraction=0.6, check_quorum=false, "
     "election_timeout=0.06, election_spread=0.03, heartbeat_interval=0.025, fsync=0, delay=1ms, "
-    "retry_timeout=0.02, "
+    "retry_timeout=0.02, cold_start=true, storage=sync, batch_while_busy=false, commit_notice=at_once, "
+    "append_resend=eager, resend=on_timeout, batch=64, pipeline=8, "
     "op_timeout=0.3, log_capacity=512, snapshot_every=400, duration=0.9, warmup=0, heal_time=0, "
     "stop_on_violation=false",
     ("transactions.engine(isolation=ssi, transaction_count=50, concurrency=6, ops=3, keys=100000, zipf=0, "
