@@ -16,7 +16,9 @@ def claim_larger_is_sooner():
     """The larger cluster recovers sooner."""
     assert (np.diff(outage_ms) < 0).all()
     jittery = cluster | dict(delay="exponential(5ms)", clients=0, heal_time=0)
-    small, large = dl.sweep("consensus.raft", **jittery, nodes=[3, 15], reps=100, seed=2).ci("downtime_mean")
+    small, large = dl.sweep(
+        dl.preset("blocking_raft"), **jittery, nodes=[3, 15], reps=100, seed=2
+    ).ci("downtime_mean")
     assert large[1] < small[0]
 
 
@@ -38,7 +40,9 @@ def claim_first_timer():
 def claim_majority():
     """A cluster outlives its leader as long as a majority of its servers can vote."""
     after = cluster | dict(warmup=crash)
-    two, three = dl.sweep("consensus.raft", **after, nodes=[2, 3], clients=0, reps=20).array["leaderless"]
+    two, three = dl.sweep(
+        dl.preset("blocking_raft"), **after, nodes=[2, 3], clients=0, reps=20
+    ).array["leaderless"]
     assert two.min() > 0.95 and three.max() < 0.5
 
 
@@ -137,7 +141,7 @@ def check_wait():
 
 def check_early_crash():
     early = dl.sweep(
-        "consensus.raft", **cluster | dict(leader_crash=0.5), nodes=7, clients=0, reps=10, seed=1
+        dl.preset("blocking_raft"), **cluster | dict(leader_crash=0.5), nodes=7, clients=0, reps=10, seed=1
     )
     assert np.isfinite(early.array["downtime_mean"]).all()
 
@@ -154,10 +158,10 @@ def check_built_by_hand():
 def claim_ties_and_disks():
     """The function leaves out ties and writes to disk, which add a few percent at most."""
     three = cluster | dict(nodes=3, clients=0, duration=3, heal_time=0, reps=2000, seed=3)
-    raft = 1000 * dl.sweep("consensus.raft", **three).mean("downtime_mean")
+    raft = 1000 * dl.sweep(dl.preset("blocking_raft"), **three).mean("downtime_mean")
     assert 1 < raft / 300 < 1.06  # the function's exact mean is -25 + 5 + 300 + 20
     # Instant messages leave no time for a tie.
-    instant = dl.sweep("consensus.raft", **three | dict(delay="0.01ms"), fsync=0)
+    instant = dl.sweep(dl.preset("blocking_raft"), **three | dict(delay="0.01ms"), fsync=0)
     check("Raft without ties and disks", (-25 + 300) / 1000, instant, column="downtime_mean")
 
 

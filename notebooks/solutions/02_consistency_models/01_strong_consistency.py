@@ -2,7 +2,7 @@
 
 from distlab.lesson.graders import read_modes
 
-RAFT = "consensus.raft"
+RAFT = dl.preset("blocking_raft")
 trips = [2 * count * reads.coords["delay"] for count in (1, 2)]
 took = [reads.sel(endpoint=at).mean("latency_mean") for at in ("leader", "follower")]
 SLOW = dict(nodes=3, keys=1, client_delay="40ms", heartbeat_interval=1, election_timeout=2, retry_timeout=0.5)

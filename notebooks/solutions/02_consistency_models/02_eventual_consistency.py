@@ -4,7 +4,7 @@ import numpy as np
 
 from distlab.lesson.graders import late_features
 
-READS, STORE = "quorum.probabilistic_staleness", "replication.leaderless_quorum_kv"
+READS, STORE = "quorum.probabilistic_staleness", dl.preset("unretried_quorums")
 saved, visible = (float(later.mean(name)[0]) for name in ("write_latency_p99", "visible_after_p999"))
 eventual, strong = (trade.sel(model=name) for name in stores)
 

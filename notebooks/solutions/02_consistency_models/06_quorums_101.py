@@ -4,7 +4,7 @@ import warnings
 
 from distlab.lesson.graders import quorum_sizes
 
-STORE = "replication.leaderless_quorum_kv"
+STORE = dl.preset("unretried_quorums")
 SIZES = [(n, r, w) for n in (3, 4) for r in range(1, n + 1) for w in range(1, n + 1)]
 unlike, missed = (shares for _, shares in flawed.values())
 wait = [1000 * float(runs.mean("read_latency_mean")) for runs in repaired.values()]

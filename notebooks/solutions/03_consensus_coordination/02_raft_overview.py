@@ -5,13 +5,14 @@ troubles = {
     "paused": dl.faults(dl.fault("pause", node="leader", at="2s", lasts="10s")),
 }
 checked = dl.sweep(
-    "consensus.raft", **store | dict(check_quorum=True), faults=troubles, duration="13s", reps=10, seed=1
+    dl.preset("blocking_raft"),
+    **store | dict(check_quorum=True), faults=troubles, duration="13s", reps=10, seed=1
 )
 
 
 def violations(**changes):
     settings = store | dict(duration=3, warmup=0, heal_time=0) | changes
-    return dl.sweep("consensus.raft", **settings, reps=40, seed=1).array["violations"].sum()
+    return dl.sweep(dl.preset("blocking_raft"), **settings, reps=40, seed=1).array["violations"].sum()
 
 
 def claim_two_leaders():
@@ -19,7 +20,7 @@ def claim_two_leaders():
     assert abs(cuts.mean("two_leaders") - [1, 2, 5, 10]).max() < 0.3
     assert cuts.mean("unavailability").max() < 0.4
     longer = store | cut_off(100) | dict(delay="exponential(5ms)")
-    assert 99 < dl.sweep("consensus.raft", **longer, reps=3, seed=1).mean("two_leaders") < 100.1
+    assert 99 < dl.sweep(dl.preset("blocking_raft"), **longer, reps=3, seed=1).mean("two_leaders") < 100.1
 
 
 def claim_check_quorum():
@@ -63,8 +64,8 @@ def claim_heartbeats_explain_the_gap():
     """because it sends heartbeats at intervals, not at every tick"""
     own = dl.sweep(elections, cut=1, reps=200, seed=2).mean("two_leaders")
     settings = store | cut_off(1) | dict(delay="0.1ms")
-    seldom = dl.sweep("consensus.raft", **settings, reps=200, seed=2)
-    often = dl.sweep("consensus.raft", **settings, heartbeat_interval="5ms", reps=200, seed=2)
+    seldom = dl.sweep(dl.preset("blocking_raft"), **settings, reps=200, seed=2)
+    often = dl.sweep(dl.preset("blocking_raft"), **settings, heartbeat_interval="5ms", reps=200, seed=2)
     # Each mean has a standard error of 3 ms, and a tick is 5 ms.
     assert abs(often.mean("two_leaders") - own) < 0.012 < seldom.mean("two_leaders") - own
 

@@ -6,7 +6,7 @@ basic, polite = (hasty.sel(pre_vote=name).mean("leaders") for name in ("basic Ra
 
 
 def failovers(reps=100, **changes):
-    return dl.sweep("consensus.raft", **failover | dict(delay="5ms") | changes, reps=reps, seed=2)
+    return dl.sweep(dl.preset("blocking_raft"), **failover | dict(delay="5ms") | changes, reps=reps, seed=2)
 
 
 def claim_spread():
@@ -55,7 +55,9 @@ def claim_short_timeout():
 def claim_pre_vote():
     """Pre-vote keeps a returning server from deposing the leader."""
     away = dict(nodes=3, faults="kind=isolate, node=follower, at=1s, lasts=1s", duration=3)
-    runs = dl.sweep("consensus.raft", **PLAIN | away | dict(pre_vote=[False, True]), reps=50, seed=1)
+    runs = dl.sweep(
+        dl.preset("blocking_raft"), **PLAIN | away | dict(pre_vote=[False, True]), reps=50, seed=1
+    )
     without, with_it = runs.mean("leaders")
     assert without >= 2 and with_it == 1
 

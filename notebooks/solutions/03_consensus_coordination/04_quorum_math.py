@@ -31,9 +31,9 @@ def claim_overlap():
     assert store.mean("writes_meet_writes").all()
     assert not dl.run("quorum.system", nodes=4, read_quorum=2, write_quorum=2).reads_meet_writes
     assert halves.stale_fraction > 0
-    runs = dl.sweep(KV, **FIVE, faults=crashes, duration=16, reps=50, seed=1)
+    runs = dl.sweep(dl.preset("unretried_quorums"), **FIVE, faults=crashes, duration=16, reps=50, seed=1)
     assert not (runs.array["stale_fraction"] > 0).any()
-    assert dl.run(KV, **HALVES, r=3, w=3, duration=5, seed=3).success_ratio == 0
+    assert dl.run(dl.preset("unretried_quorums"), **HALVES, r=3, w=3, duration=5, seed=3).success_ratio == 0
 
 
 def claim_latency():

@@ -16,7 +16,7 @@ def claim_figure_8():
     """
     assert [list(shares) for _, shares in survival.values()] == [[0, 0, 0, 0, 100], [0, 0, 100, 100, 100]]
     for copies, end, left in (4, ALONE, 0), (5, ALONE, 5), (3, WITH_NO_OP, 3):
-        run = dl.run("consensus.raft", **cluster, faults=script(copies, end), seed=3)
+        run = dl.run(dl.preset("blocking_raft"), **cluster, faults=script(copies, end), seed=3)
         seen = walk(run.show(window=(0, 0.745)))
         before, after = (sum(2 in log for log in logs_at(seen, time).values()) for time in (0.5, 0.745))
         assert before == copies
@@ -37,7 +37,7 @@ def claim_patch():
     X and the no-op usually arrive together, and the patch passes this test.
     """
     settings = cluster | dict(faults=script(3, ALONE), batch=[1, 64], bug="commit_old_term_by_count")
-    small, large = dl.sweep("consensus.raft", **settings, reps=20, seed=2).array["violations"]
+    small, large = dl.sweep(dl.preset("blocking_raft"), **settings, reps=20, seed=2).array["violations"]
     assert small.all()
     assert not large.any()
 
@@ -46,7 +46,7 @@ def claim_repair():
     """Repair can skip whole terms."""
     assert list(logs_at(walk(repair), 0.3).values()) == [[1, 3, 3, 4]] * 3
     long = dict(clients=0, divergence=1000, batch=1024, duration=2, heal_time=0)
-    skipping = dl.sweep("consensus.raft", **long, reps=20, seed=2)
+    skipping = dl.sweep(dl.preset("blocking_raft"), **long, reps=20, seed=2)
     assert (skipping.array["back_offs"] == 1).all()
     assert (skipping.array["divergent_entries"] == 1000).all()
 
@@ -64,7 +64,7 @@ def claim_second_ending():
 
 def check_only_uncommitted_entries_are_overwritten():
     plans = {f"{n} at {end}": script(n, end) for n in range(1, 6) for end in (ALONE, WITH_NO_OP)}
-    both = dl.sweep("consensus.raft", **cluster, faults=plans, reps=10, seed=2)
+    both = dl.sweep(dl.preset("blocking_raft"), **cluster, faults=plans, reps=10, seed=2)
     check("safety violations", 0, both, column="violations")
 
 

@@ -2,7 +2,7 @@
 
 import numpy as np
 
-SYNC, STORE = "replication.merkle_sync", "replication.leaderless_quorum_kv"
+SYNC, STORE = "replication.merkle_sync", dl.preset("unretried_quorums")
 DIFFER = shop["differences"]
 
 

@@ -1,6 +1,6 @@
 """The conclusions of L06.10. The tests run them with the notebook's variables."""
 
-RAFT = "consensus.raft"
+RAFT = dl.preset("blocking_raft")
 share = {bug: (found.sel(bug=bug).array["violations"] > 0).mean(axis=-1) for bug in bugs}
 noticed = seen.mean("refuted") > 0.5
 

@@ -4,7 +4,7 @@ import numpy as np
 
 from distlab.lesson.graders import quorum_pager
 
-RAFT, RISK = "consensus.raft", "queueing.availability_markov"
+RAFT, RISK = dl.preset("blocking_raft"), "queueing.availability_markov"
 FIVE = dict(units=5, required=3, mttf="1000h", loss_window="1h", mttr=1e12, reps=1)
 risk, weekend = (
     ladder.sel(loss_window=name).mean("loss_probability") for name in ("in the next hour", "before Monday")

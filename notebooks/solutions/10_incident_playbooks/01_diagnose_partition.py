@@ -54,7 +54,9 @@ def claim_pre_vote():
     dead = dl.faults(*(dl.fault("one_way", node=a, peer=b, at=2) for a, b in who_can_lead.DEAD))
     plan = dict(changes="time=1, ask=transfer to, node=4", faults=dead, check_quorum=False)
     for pre_vote in (True, False):
-        rows = dl.run("consensus.raft", **CLUSTER, **plan, pre_vote=pre_vote, seed=1).table("servers")
+        rows = dl.run(
+            dl.preset("blocking_raft"), **CLUSTER, **plan, pre_vote=pre_vote, seed=1
+        ).table("servers")
         terms = rows["term"][(rows["server"] == 4) & (rows["time"] >= 2)]
         assert (terms[-1] == terms[0]) == pre_vote
 
@@ -63,7 +65,7 @@ def claim_two_leaders():
     """it may still call itself leader, but its commit index stands still"""
     alone = dl.faults(dl.fault("isolate", node="leader", at="2s"))
     for seed in range(10):
-        one = dl.run("consensus.raft", **CLUSTER, check_quorum=False, faults=alone, seed=seed)
+        one = dl.run(dl.preset("blocking_raft"), **CLUSTER, check_quorum=False, faults=alone, seed=seed)
         before, after = (one.table("servers")[one.table("servers")["time"] == t] for t in (3, 5))
         deposed, elected = sorted(after[after["role"] == 3], key=lambda row: row["term"])
         assert deposed["commit"] == before["commit"][deposed["server"]]

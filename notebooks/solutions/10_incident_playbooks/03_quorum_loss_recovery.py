@@ -5,7 +5,7 @@ from distlab.lesson.graders import raft_incidents
 losing = [sum(verdict == ["lost"] for verdict in row.values()) for row in verdicts.values()]
 kept = [dl.fault("crash", node=n, at=3, lasts=1) for n in range(3)]
 restart = dict(faults=dl.faults(*behind, *kept), changes=s0_leads, duration=6, warmup=0, heal_time=0)
-restarted = dl.sweep("consensus.raft", **restart, reps=20, seed=1)
+restarted = dl.sweep(dl.preset("blocking_raft"), **restart, reps=20, seed=1)
 
 
 def claim_pairs():
@@ -30,7 +30,7 @@ def claim_restart():
     """Raft commits nothing, but restarting servers with intact disks loses no committed write."""
     stalled = raft_incidents.statuses(run, 1.39)
     assert max(s.commit_index for s in stalled.values()) == 3 and run.violations == 0
-    rough = dl.sweep("consensus.raft", **restart, delay="exponential(10ms)", reps=8, seed=2)
+    rough = dl.sweep(dl.preset("blocking_raft"), **restart, delay="exponential(10ms)", reps=8, seed=2)
     for runs in (restarted, rough):
         assert runs.mean("violations") == 0 and runs.mean("leaders") >= 2
 

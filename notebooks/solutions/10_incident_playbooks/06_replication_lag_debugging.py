@@ -97,7 +97,7 @@ def check_waiting_loses_nothing():
     both = dict(followers=2, write_rate=40, reads=0, ack="majority", slow_follower=100, delay="10ms")
     crash = "kind=crash, node=0, at=4; kind=isolate, node=0, at=4"
     timers = dict(failover_timeout=0.5, heartbeat_interval=0.1, duration=12)
-    waits = dl.sweep(STORE, **both, **timers, faults=crash, reps=10, seed=1)
+    waits = dl.sweep(STORE, apply_time="exponential(0.9ms)", **both, **timers, faults=crash, reps=10, seed=1)
     check("no write is lost if each waits for a follower", 0, waits, column="lost")
 
 

@@ -2,7 +2,7 @@
 
 from functools import partial
 
-RAFT, STORE, ENGINE = "consensus.raft", "replication.leader_follower_store", "transactions.engine"
+RAFT, STORE, ENGINE = dl.preset("blocking_raft"), "replication.leader_follower_store", "transactions.engine"
 CRASH, CUT = (dl.faults(dl.fault(kind, node="leader", at="500ms")) for kind in ("crash", "isolate"))
 PROFILES = dict(
     ack="majority",

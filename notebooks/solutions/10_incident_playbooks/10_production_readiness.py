@@ -46,7 +46,10 @@ def claim_wait():
     lost = losses.mean("lost")
     assert lost[:4].min() > 10 and lost[4:].max() == 0
     longer = "kind=isolate, node=0, time=3s, duration=2s; kind=crash, node=0, time=5s"
-    beaten = dl.run(STORE, ack="any", ack_timeout=1.5, write_rate=20, faults=longer, duration=22, seed=1)
+    beaten = dl.run(
+        STORE, apply_time="exponential(0.9ms)",
+        ack="any", ack_timeout=1.5, write_rate=20, faults=longer, duration=22, seed=1
+    )
     assert beaten["lost"]
 
 
@@ -84,7 +87,10 @@ def check_the_writes_lost_with_a_short_wait():
 
 
 def check_a_majority_loses_nothing():
-    runs = dl.sweep(STORE, ack="majority", write_rate=20, faults=cut, duration=22, reps=20, seed=1)
+    runs = dl.sweep(
+        STORE, apply_time="exponential(0.9ms)",
+        ack="majority", write_rate=20, faults=cut, duration=22, reps=20, seed=1
+    )
     check("writes lost when a majority must confirm", 0, runs, column="lost")
 
 

@@ -19,19 +19,24 @@ def claim_standbys():
 
     writes must wait until all have applied them, and stop in a partition
     """
-    runs = dl.sweep(STORE, dl.axis("setup", setups, dict), **traffic, **LONG)
+    runs = dl.sweep(STORE, dl.axis("setup", setups, dict), apply_time="exponential(0.9ms)", **traffic, **LONG)
     done, stale = runs.mean("success_ratio"), runs.mean("stale_fraction")
     assert done[0] == done[2] == 1 and abs(stale[0] - 1 / 3) < 0.02 and stale[1] == stale[2] == 0
     assert dl.sweep(both, write_rate=50, reads=0, **CUT).mean("success_ratio") == 0
     healthy = dict(traffic, keys=5, read_routing="any", apply_time="exponential(5ms)", reps=2, seed=2)
     assert dl.sweep(postgresql("on", "ANY 2 (s1, s2)"), **healthy).mean("stale_fraction") > 0
     assert dl.sweep(both, **healthy).mean("stale_fraction") == 0
-    assert dl.sweep(RING, w=3, r=1, read_fraction=0, **ring, **CUT).mean("success_ratio") == 0
+    assert dl.sweep(
+        dl.preset("unretried_quorums"), w=3, r=1, read_fraction=0, **ring, **CUT
+    ).mean("success_ratio") == 0
 
 
 def claim_dynamodb():
     """DynamoDB offers the same choice between any replica and the leader"""
-    table = dl.sweep(STORE, ack="majority", read_routing=["any", "leader"], **traffic, **CUT)
+    table = dl.sweep(
+        STORE, apply_time="exponential(0.9ms)",
+        ack="majority", read_routing=["any", "leader"], **traffic, **CUT
+    )
     eventual, consistent = table.mean("stale_fraction")
     assert eventual > 0.3 and consistent == 0 and (table.mean("success_ratio") == 1).all()
 
@@ -41,7 +46,7 @@ def claim_levels():
 
     The mixture in the middle has both failures and stale reads
     """
-    runs = dl.sweep(RING, dl.axis("levels", levels, dict), **ring, **LONG)
+    runs = dl.sweep(dl.preset("unretried_quorums"), dl.axis("levels", levels, dict), **ring, **LONG)
     done, stale = runs.mean("success_ratio"), runs.mean("stale_fraction")
     assert done[0] == 1 and stale[0] > 0.4
     assert done[1] < 0.9 and stale[1] > 0.3
@@ -52,7 +57,9 @@ def claim_clocks():
     """if clocks disagree, even QUORUM can return an overwritten value"""
     with warnings.catch_warnings():
         warnings.simplefilter("ignore", dl.GuaranteeWarning)  # the skew voids it on purpose
-        assert dl.sweep(RING, w=2, r=2, **ring, **CUT, skew="100ms").array["lost"].min() > 0
+        assert dl.sweep(
+            dl.preset("unretried_quorums"), w=2, r=2, **ring, **CUT, skew="100ms"
+        ).array["lost"].min() > 0
 
 
 def claim_durability():
@@ -76,7 +83,9 @@ def claim_power_cut():
     )
     with warnings.catch_warnings():
         warnings.simplefilter("ignore", dl.GuaranteeWarning)  # the power cut voids it on purpose
-        periodic, at_once = dl.sweep(RING, **day, flush_interval=[10, 0]).mean("lost")
+        periodic, at_once = dl.sweep(
+            dl.preset("unretried_quorums"), **day, flush_interval=[10, 0]
+        ).mean("lost")
     assert periodic > 5 and at_once == 0
 
 

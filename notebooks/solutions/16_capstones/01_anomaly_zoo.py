@@ -16,7 +16,9 @@ def claim_replaced_leader():
     each = dl.axis("fault", list(faults), faults.get)
     other = store | dict(delay="exponential(20ms)", duration=60, reps=2, seed=2)
     design = dict(ack="majority", read_routing="leader", fencing="off")
-    runs = dl.sweep("replication.leader_follower_store", each, **other, **design)
+    runs = dl.sweep(
+        "replication.leader_follower_store", each, apply_time="exponential(0.9ms)", **other, **design
+    )
     assert list(runs.mean("stale_fraction") > 0) == [False, False, False, True]
     assert all(found == ["holds"] for found in seen["+ lease"].values())
 

@@ -52,7 +52,9 @@ def claim_consensus():
     assert 99 < near < 110 and 199 < far < 215
     load = dict(nodes=3, clients=30, client_pace=60, read_fraction=0, delay="50ms", election_timeout=0.5)
     down = dl.faults(dl.fault("crash", node="leader", at=4))
-    assert dl.run("consensus.raft", **load, faults=down, warmup=0, duration=25, heal_time=0).commits > 900
+    assert dl.run(
+        dl.preset("blocking_raft"), **load, faults=down, warmup=0, duration=25, heal_time=0
+    ).commits > 900
 
 
 def check_stranded_by_the_formula():

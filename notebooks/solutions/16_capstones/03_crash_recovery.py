@@ -32,7 +32,9 @@ def claim_frequent_crashes():
 def claim_synced():
     """Recovery loads a snapshot and replays the log after it. With an fsync before each acknowledgement, no
     acknowledged write is lost."""
-    runs = dl.sweep(RAFT, **TORN, nodes=[1, 3], heal_time=2, snapshot_every=10, reps=10, seed=2)
+    runs = dl.sweep(
+        dl.preset("blocking_raft"), **TORN, nodes=[1, 3], heal_time=2, snapshot_every=10, reps=10, seed=2
+    )
     assert not runs.array["violations"].any() and not runs.array["lost"].any()
     assert runs.mean("snapshots").all()
 
@@ -50,7 +52,9 @@ def claim_unsynced():
     load = dict(flush_interval=1, write_rate=30, write_size=168, delay="10ms", duration=60, reps=60, seed=1)
     dies = dl.fault("crash", node=0, every="10s")
     takeover = dict(failover_timeout="1s", heartbeat_interval="0.2s", faults=dl.faults(dies))
-    without_pages = dl.sweep("replication.leader_follower_store", **whole | load, **takeover)
+    without_pages = dl.sweep(
+        "replication.leader_follower_store", apply_time="exponential(0.9ms)", **whole | load, **takeover
+    )
     assert abs(without_pages.mean("lost") - 15) < 4
 
 
@@ -72,7 +76,7 @@ def check_time_wasted():
 
 
 def check_torn_writes_are_harmless():
-    honest = dl.sweep(RAFT, **TORN, heal_time=0, reps=40, seed=1)
+    honest = dl.sweep(dl.preset("blocking_raft"), **TORN, heal_time=0, reps=40, seed=1)
     check("violations with honest disks whose last write may be torn", 0, honest, column="violations")
 
 

@@ -93,7 +93,7 @@ def incident(day: str, remedy: str = "none") -> Run:
         limit = {"bulkhead": "fixed", "bulkhead_limit": 4} if remedy == "cascade" else {}
         return run(GRAPH, **shop(1 if remedy == "storm" else 3, **limit), seed=1)
     cut = store(0) | {"applications": 2, "beside_servers": True} if day == "tuesday" else store(2)
-    return run(STORE, **cut | FOR_A_STORE.get(remedy, {}), seed=1)
+    return run(STORE, apply_time="exponential(0.9ms)", **cut | FOR_A_STORE.get(remedy, {}), seed=1)
 
 
 @cache

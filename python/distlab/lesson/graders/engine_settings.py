@@ -13,7 +13,7 @@ from distlab._stage.walk import Walk
 from distlab.lesson._activities import walk
 from distlab.lesson._finding import Finding, Goal
 
-EITHER, BOTH, CASSANDRA = "ANY 1 (s1, s2)", "ANY 2 (s1, s2)", "replication.leaderless_quorum_kv"
+EITHER, BOTH, CASSANDRA = "ANY 1 (s1, s2)", "ANY 2 (s1, s2)", preset("unretried_quorums")
 _LOG = {"form": "log", "first": 1, "head": ""}
 _SAVED = {**_LOG, "name": "saved", "heading": "Acknowledged commits"}
 _LOGS = {**_LOG, "name": "log", "of": "server", "heading": "Each server's log"}

@@ -6,12 +6,13 @@ from typing import TYPE_CHECKING
 
 from distlab._engine.run import run
 from distlab._inputs.network import fault, faults
+from distlab._inputs.presets import preset
 from distlab.lesson._finding import Finding, Goal
 
 if TYPE_CHECKING:
     from distlab._stage.scene import Scene
 
-MODEL, VOTER, WINDOW = "consensus.raft", 1, (0.18, 0.36)
+MODEL, VOTER, WINDOW = preset("blocking_raft"), 1, (0.18, 0.36)
 CLUSTER = {"nodes": 3, "clients": 0, "pre_vote": False, "check_quorum": False, "bug": "vote_not_persisted"}
 TIMES = {"delay": "uniform(10ms,60ms)", "warmup": 0, "heal_time": 0, "duration": 0.45, "seed": 110}
 

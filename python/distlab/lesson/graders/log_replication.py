@@ -7,6 +7,7 @@ from typing import Any
 
 from distlab._base.checks import warn
 from distlab._engine.run import run as simulate
+from distlab._inputs.presets import preset
 from distlab._stage.walk import Walk
 from distlab.lesson._activities import walk
 
@@ -70,7 +71,7 @@ def logs_at(run: Walk, time: float) -> dict[str, list[int]]:
 
 def check_script(cluster: Mapping[str, Any], faults: object, *, with_no_op: bool) -> None:
     """Warn unless the faults leave the logs that the lesson describes for three copies of the entry X."""
-    run = simulate("consensus.raft", **cluster, faults=faults, seed=1)
+    run = simulate(preset("blocking_raft"), **cluster, faults=faults, seed=1)
     logs = logs_at(walk(run.show(window=(0, 0.5))), 0.5)
     holder = [1, 2, 5] if with_no_op else [1, 2]
     if list(logs.values()) != [[1, 4], [1], holder, holder, [1, 2, 5]]:

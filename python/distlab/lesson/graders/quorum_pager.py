@@ -9,6 +9,7 @@ from collections.abc import Callable
 import numpy as np
 
 from distlab._engine.run import run
+from distlab._inputs.presets import preset
 from distlab.lesson._finding import Finding, Goal
 from distlab.lesson.graders.seeds import varied
 
@@ -56,7 +57,7 @@ def scrapes_of(faults: str, seed: int) -> tuple[Scrape, ...]:
     timers = {"election_timeout": 1, "election_spread": None, "heartbeat_interval": 0.1}
     load = {"client_pace": 50, "read_fraction": 0, "check_history": False}
     times = {"duration": SECONDS, "heal_time": 0, "sample_interval": 1}
-    rows = run("consensus.raft", **timers, **load, **times, faults=faults, keep="servers", seed=seed)
+    rows = run(preset("blocking_raft"), **timers, **load, **times, faults=faults, keep="servers", seed=seed)
     commits = rows.table("servers")["commit"].reshape(-1, SERVERS)[:SECONDS]
     return tuple([int(commit) or None for commit in row] for row in commits)
 

@@ -6,9 +6,10 @@ import functools
 
 from distlab._engine.run import run
 from distlab._inputs.network import fault, faults
+from distlab._inputs.presets import preset
 from distlab.lesson._finding import Finding, Goal
 
-MODEL = "replication.leaderless_quorum_kv"
+MODEL = preset("unretried_quorums")
 STORE = {"coordinator": "client", "read_repair": "none", "keys": 1, "heal_time": 0, "check_history": False}
 
 

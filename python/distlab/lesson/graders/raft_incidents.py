@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from distlab._base import notices
 from distlab._diagnostics.studies import pass_on
 from distlab._engine.run import run
+from distlab._inputs.presets import preset
 from distlab.lesson._activities import walk
 from distlab.lesson._finding import Finding, Goal
 from distlab.lesson.graders.log_replication import logs_at, state_at
@@ -58,7 +59,7 @@ class Status(NamedTuple):
 def incident(**settings: object) -> Run:
     """A run of the small cluster."""
     with notices.recording(study=True):
-        result = run("consensus.raft", **SMALL | settings)
+        result = run(preset("blocking_raft"), **SMALL | settings)
         pass_on(notice for notice in result.warnings if notice.code != "unused")
     return result
 

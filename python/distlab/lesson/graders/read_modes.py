@@ -8,9 +8,10 @@ from typing import NamedTuple
 from distlab._engine.run import run
 from distlab._engine.sweep import sweep
 from distlab._inputs.network import fault, faults
+from distlab._inputs.presets import preset
 from distlab.lesson._finding import Finding, Goal
 
-MODEL = "consensus.raft"
+MODEL = preset("blocking_raft")
 MODES = {
     "local": "Local read",
     "confirmed": "Confirmed by a majority",

@@ -12,6 +12,7 @@ import numpy as np
 from distlab._engine.run import run
 from distlab._histories.history import History
 from distlab._histories.verdict import check_linearizable
+from distlab._inputs.presets import preset
 from distlab.lesson._finding import Finding, Goal
 from distlab.lesson.graders.seeds import varied
 
@@ -80,7 +81,7 @@ def _is_impossible(read: Op, writes: tuple[Op, ...]) -> bool:
 def cases_of(store: str, seed: int) -> list[Case]:
     """The successful reads of one run. Values are numbered in the order in which they were sent."""
     params = CLUSTER | TIMERS | PATIENCE | TIMES | STORES[store]
-    history = list(run("consensus.raft", **params, keep="history", seed=varied(seed)).history)
+    history = list(run(preset("blocking_raft"), **params, keep="history", seed=varied(seed)).history)
     number = {op.argument: k for k, op in enumerate((op for op in history if op.f == "write"), 1)}
     reads, written = [], []
     for op in history:

@@ -6,6 +6,7 @@ from functools import cache
 from typing import NamedTuple
 
 from distlab._engine.run import run
+from distlab._inputs.presets import preset
 from distlab.lesson._finding import Finding, Goal
 
 STOCK, RATE, DELAY = 300, 30, "50ms"  # the rate is that of one region, per second
@@ -41,7 +42,7 @@ def _sale(design: str) -> Sale:
         return Sale(0, local["oversold"], local["stranded"])
     # Each order is checked against the stock at its place in the log, so the first STOCK of them succeed.
     ordered = run(
-        "consensus.raft",
+        preset("blocking_raft"),
         nodes=3,
         clients=20,
         client_pace=2 * RATE,

@@ -10,6 +10,7 @@ def grader(ack: str, reads: str) -> Finding:
     """Run the partition of the story with these settings."""
     metrics = run(
         "replication.leader_follower_store",
+        apply_time="exponential(0.9ms)",
         ack=ack,
         read_routing=reads,
         fencing="off",

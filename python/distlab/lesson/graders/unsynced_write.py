@@ -29,11 +29,11 @@ LOOK = {
 
 def healthy() -> Walk:
     """The run without a fault."""
-    return walk(run(MODEL, **SERVER, **LOAD), look=LOOK)
+    return walk(run(MODEL, apply_time="exponential(0.9ms)", **SERVER, **LOAD), look=LOOK)
 
 
 def grader(at: float, kind: str) -> Finding:
     """Run the server with the fault."""
     plan = faults(fault(kind, node=0, at=at, lasts=0.5))
-    faulty = run(MODEL, **SERVER, **LOAD, failover="none", faults=plan)
+    faulty = run(MODEL, apply_time="exponential(0.9ms)", **SERVER, **LOAD, failover="none", faults=plan)
     return Finding(Goal("Acknowledged writes lost", faulty.lost, at_least=3), run=walk(faulty, look=LOOK))

@@ -6,6 +6,7 @@ import functools
 
 from distlab._engine.run import run
 from distlab._inputs.network import fault, faults
+from distlab._inputs.presets import preset
 from distlab.lesson._finding import Finding, Goal
 
 SERVERS = range(5)
@@ -30,7 +31,7 @@ def commits_as_leader(server: int, seed: int = 1) -> int:
     """Make a server the leader, cut the links, and count what it commits in that term after SETTLED."""
     plan = faults(*(fault("one_way", node=sender, peer=to, at=CUT) for sender, to in DEAD))
     handover = f"time=1, ask=transfer to, node={server}"
-    result = run("consensus.raft", **CLUSTER, changes=handover, faults=plan, keep="servers", seed=seed)
+    result = run(preset("blocking_raft"), **CLUSTER, changes=handover, faults=plan, keep="servers", seed=seed)
     rows = result.table("servers")
     leader_rows = rows[(rows["server"] == server) & (rows["role"] == LEADER)]
     (term,) = leader_rows["term"][leader_rows["time"] == BEFORE]

@@ -12,6 +12,7 @@ import random
 from collections.abc import Mapping
 from typing import TYPE_CHECKING
 
+from distlab._inputs.story_presets import STORIES
 from distlab._stored.copies import LaboratorySettings
 from distlab.lesson._finding import Goal
 from distlab.lesson.labs import Change, Course, Input, Laboratory, Settings, Threshold, Trial
@@ -64,7 +65,7 @@ class Cloudflare2020(Laboratory):
 
     @property
     def system(self) -> Settings:
-        settings = {
+        settings = STORIES["blocking_raft"].parameters | {
             "nodes": 3,
             "election_timeout": self.timeout,
             "heartbeat_interval": round(self.timeout / 10, 3),
