@@ -76,6 +76,7 @@ def no_second_leader(nodes) -> bool:
     return not any(node.running and node.role == "leader" and node.term > 1 for node in nodes.values())
 
 
+@pytest.mark.former_defaults
 def test_both_replace_a_crashed_leader_in_the_same_time() -> None:
     delay = 0.005
     common = {"nodes": 5, "delay": delay, "fsync": 0, "duration": 3}

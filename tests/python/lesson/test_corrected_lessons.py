@@ -49,7 +49,7 @@ def test_a_correction_says_how_to_mend_the_copy(monkeypatch):
 
 def test_only_a_copy_that_lacks_a_correction_may_lose_its_cues_without_a_reader(monkeypatch):
     notebook = Notebook(monkeypatch)
-    run = dl.run("consensus.raft", duration=1)
+    run = dl.run("consensus.raft", cold_start=True, duration=1)
     steps = ("state=leader", "Elected."), ("fault crash", "Crashed.")
     notebook.user_ns["lesson"] = start("L03.02", edition=2)
     tour = walk(run, *steps)

@@ -153,6 +153,7 @@ def test_long_lines_have_no_markers():
         assert line.get_marker() == marker
 
 
+@pytest.mark.former_defaults
 def test_a_timeline_shows_the_leader():
     run = dl.run("consensus.raft", nodes=3, clients=1, duration=1, heal_time=0, seed=1, trace=True)
     ax = dl.plots.timeline(run).figure.axes[0]
@@ -163,6 +164,7 @@ def test_a_timeline_shows_the_leader():
     assert not plain.texts and plain.get_xlabel() == "Leader over time (s)"
 
 
+@pytest.mark.former_defaults
 def test_a_history_has_a_row_for_each_client():
     """Each bar stands in the row of the client that asked, as the trace says."""
     cut = dl.faults(dl.fault("isolate", node="leader", at="500ms", lasts="400ms"))

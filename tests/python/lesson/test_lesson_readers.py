@@ -42,7 +42,8 @@ def test_cells_can_run_again_before_and_after_the_guess(tmp_path):
 
 
 def test_a_reader_whose_run_lacks_a_step_gets_a_note_and_the_scene(tmp_path):
-    walk = "lesson.walk(dl.run('consensus.raft', duration=2), ('state=leader', 'A.'), ('fault crash', 'B.'))"
+    run = "dl.run('consensus.raft', cold_start=True, duration=2)"
+    walk = f"lesson.walk({run}, ('state=leader', 'A.'), ('fault crash', 'B.'))"
     cells = shown(tmp_path, START, walk, "assert not lesson.walks[0].steps")
     assert "Step 2 of this walk" in cells[1] and "distlab-scene" in cells[1]
 

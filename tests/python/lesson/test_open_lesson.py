@@ -16,7 +16,7 @@ import distlab as dl
 from distlab._base import curriculum
 curriculum.places = None
 lesson = dl.lesson.start("L06.03", edition=2)
-lesson.walk(dl.run("consensus.raft", nodes=3, duration=2), ("state=candidate", "{actor} stands."))
+lesson.walk(dl.run(dl.preset("blocking_raft"), nodes=3, duration=2), ("state=candidate", "{actor} stands."))
 guess = lesson.guess("?", number="Height", at=2)
 dl.plot(([1, 2], [3, 4]), guess=guess)._ipython_display_()
 lesson.find_number("n", "As in L06.01", label="N", values=[1, 2], grader=lambda n: dl.lesson.Finding())
