@@ -99,7 +99,8 @@ const dlab_field dlab_raft_fields[] = {
                .doc = "Number of entries that a log can hold, rounded up to a power of two. A leader "
                       "refuses commands when it has used half of the space beyond snapshot_every. The rest "
                       "is for the empty entries of later leaders; if they fill it, the cluster stays stuck. "
-                      "None: 24,576 more than snapshot_every, or 4096 without clients."),
+                      "None: enough for every client, which is 24,576 more than snapshot_every, or 4096 "
+                      "without clients."),
     DLAB_FIELD(
         dlab_raft_params, snapshot_every, DLAB_OFF(0), .min = 1, .max = DLAB_RAFT_LOG_MAX, .low = 100,
         .high = 10000, .log_scale = true, .label = "Entries between snapshots",

@@ -90,9 +90,7 @@ extern const dlab_field dlab_trial_metric_fields[];
 int dlab_trial_fit(dlab_trial_params *p, dlab_clients *clients, int64_t servers, const dlab_demand *demand,
                    dlab_error *err);
 
-/* For the adapter of a model with a dlab_driver: set what a design of the test bed has not chosen, and report
- * the driver among its traits. */
-void dlab_driver_fit(dlab_driver *driver, const dlab_terms *terms);
+/* For the adapter of a model with a dlab_driver: report the driver among its traits. */
 void dlab_driver_state(const dlab_driver *driver, dlab_traits *traits);
 
 /* What a model does only as a component; each may be NULL. They get the trial's `arg`. */

@@ -28,7 +28,7 @@ def test_a_distribution_that_is_rescaled_has_no_size_in_the_footnote(given, said
     [
         ("consensus.raft", "election_spread", "equal to election timeout", "equal to election timeout"),
         ("services.autoscaler", "replicas", "automatic", "automatic"),
-        ("consensus.raft", "snapshot_every", "off", "off"),
+        ("consensus.raft", "chunk_bytes", "off", "off"),
         ("queueing.station", "capacity", "no limit", "off"),
         ("queueing.station", "deadline", "off", "off"),
     ],
