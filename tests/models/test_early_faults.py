@@ -167,6 +167,7 @@ def test_faults_that_recur_are_a_steady_state_wherever_they_begin():
     assert max(shares) < 1.15 * min(shares)
 
 
+@pytest.mark.former_defaults
 @pytest.mark.parametrize(
     ("model", "setting", "metric"),
     [

@@ -68,6 +68,7 @@ def test_a_follower_has_time_to_receive_a_long_snapshot() -> None:
     assert run.stuck == 0 and run.violations == 0
 
 
+@pytest.mark.former_defaults
 @pytest.mark.parametrize("trouble", ["none", "duplicates", "restart"])
 def test_a_long_snapshot_arrives_in_one_chain_of_chunks(trouble: str) -> None:
     """The leader takes one snapshot of 782 chunks. The restart comes in the middle of its transfer."""

@@ -33,6 +33,7 @@ def test_writes_share_fsyncs_in_a_graph(store: str) -> None:
     assert run["throughput"] == pytest.approx(RATE, rel=0.08)
 
 
+@pytest.mark.may_warn("event", "overload")
 def test_a_blocking_raft_commits_at_most_one_write_for_each_fsync() -> None:
     run = dl.run(dl.preset("blocking_raft"), **SLOW_DISKS, **WRITES | {"client_rate": 400})
     assert 0 < run["throughput"] <= 1 / 0.005

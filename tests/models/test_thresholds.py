@@ -132,6 +132,7 @@ def sizes_of(row: Row) -> list[int]:
     return [n, n + row.step]
 
 
+@pytest.mark.former_defaults
 @pytest.mark.parametrize("row", ROWS, ids=lambda row: f"{row.constant}-{row.model.split('.')[1]}-{row.size}")
 def test_one_more_changes_little(row: Row) -> None:
     sizes = sizes_of(row)

@@ -50,7 +50,7 @@ def read_corrections():
     """Yield the same for the settings that a lesson's notice adds to every call."""
     for texts in CORRECTIONS.values():
         for text in texts.values():
-            if found := re.search("The defaults of `(.*?)`.* give that model `([^`]*)`[.,]", text):
+            for found in re.finditer("The defaults of `([^`]*)`[^`]* give that model `([^`]*)`[.,]", text):
                 yield found[1], {}, read_keywords(found[2])
 
 
