@@ -129,6 +129,7 @@ def test_a_trace_keeps_a_window_of_time(name):
     assert again.array.tobytes() == run.array.tobytes()
 
 
+@pytest.mark.former_defaults
 def test_the_first_seconds_of_a_long_trace_can_be_kept():
     run = dl.run(RAFT)
     last, first = run.replay(trace=True).trace, run.replay(trace=(0, "3s")).trace

@@ -437,6 +437,7 @@ def test_models_with_a_trace(name, monkeypatch, tmp_path):
         _ = dl.run(model).trace
 
 
+@pytest.mark.former_defaults
 def test_lanes_outlast_the_selected_events_but_states_do_not():
     ax = pytest.importorskip("matplotlib.figure").Figure().subplots()
     trace = dl.run("consensus.raft", nodes=3, duration=1, trace=True).trace

@@ -119,7 +119,8 @@ static const dlab_when conditions[] = {
     DLAB_WHEN("skew", COMPARES_CLOCKS " or (drop_late_replies and sync_interval)"),
     DLAB_WHEN("sync_interval clock_error", COMPARES_CLOCKS " or drop_late_replies"),
     DLAB_WHEN("op_timeout", FAILS " or corrupt or bandwidth or node_bandwidth or processing or fsync or "
-                                  "delay > 1ms or op_timeout < 100ms or keep = trace"),
+                                  "delay > 1ms or op_timeout < 100ms or replica_timeout < 100ms or "
+                                  "keep = trace"),
     DLAB_WHEN("stop_on_violation", "result.violations"),
     DLAB_WHEN_END,
 };

@@ -207,7 +207,7 @@ def test_repeated_writes_take_effect_once():
         ({"conflict": "siblings", "handoff": "rounds"}, "handoff must keep its default"),
         ({"coordinator": "client", "hedge_quantile": 0.9}, "hedge_quantile needs a server"),
         ({"failure_timeout": 1}, "at least twice heartbeat_interval"),
-        ({"retry_timeout": 1, "delete_fraction": 0.1}, "timestamps = client"),
+        ({"retry_timeout": 1, "delete_fraction": 0.1}, "timestamps is client"),
     ],
 )
 def test_settings_that_do_not_fit(settings, error):
