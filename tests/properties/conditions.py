@@ -55,6 +55,7 @@ SILENT = {
     # Whether these act depends on the design. A healthy Raft under a light load does not notice them.
     *(("lab.testbed", name) for name in ("fsync_bytes", "keys", "zipf", "timeout")),
     ("consensus.raft", "fsync_bytes"),  # the default load never fills the smallest typical fsync
+    ("consensus.raft", "log_backtrack"),  # within one term, both ways go back to the same entry
     ("lab.incident_drill", "noise"),  # it changes the telemetry, but the default triage is right at any noise
     ("links.rpc_ambiguity", "retries"),  # no call fails unless something is lost, slow or down
     ("messaging.queue", "ack"),  # no delivery fails unless something is lost, slow or down
