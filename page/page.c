@@ -202,7 +202,9 @@ static dlab_interval part_interval(dlab_study *s, size_t point, const source *fr
         }
     }
     const void *cells = s->sweep.outputs[t].cells.rows;
-    const dlab_repetitions all = { .metrics = layout, .rows = rows, .n = n, .buckets = cells };
+    const dlab_repetitions all = {
+        .metrics = layout, .rows = rows, .n = n, .buckets = cells, .tail = dlab_study_tail(s, point)
+    };
     if (n > 0)
         (void)dlab_column_merge_once(&c, &all, dlab_study_variation(s, point, NULL), s->confidence, &out,
                                      &s->err);

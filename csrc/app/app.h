@@ -24,8 +24,9 @@ typedef struct dlab_repetitions {
     const void *const *rows;
     size_t n;
     const uint64_t *buckets;
-    bool per_run;  /* the mean of the runs' own values, whatever the kind of the column */
-    double pieces; /* of each run, for the column that is merged: see dlab_quantity_range */
+    bool per_run;   /* the mean of the runs' own values, whatever the kind of the column */
+    double pieces;  /* of each run, for the column that is merged: see dlab_quantity_range */
+    dlab_tail tail; /* of the point */
 } dlab_repetitions;
 
 /* Scratch memory and caches that merging reuses between columns and between groups of rows. It starts zeroed,

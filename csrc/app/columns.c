@@ -7,6 +7,7 @@
 #include "app/app.h"
 #include "engine/base/drain.h"
 #include "engine/base/estimator.h"
+#include "engine/frame/chance.h"
 #include "engine/frame/metric_rules.h"
 
 static const dlab_interval nothing = { .mean = NAN, .low = NAN, .high = NAN, .se = NAN };
@@ -149,6 +150,7 @@ int dlab_column_merge_next(const dlab_column *c, const dlab_repetitions *r, dlab
     const dlab_field *f = &r->metrics->fields[c->field];
     dlab_quantity_range range = dlab_column_range(f, c, variation);
     range.pieces = r->pieces;
+    range.tail = dlab_tail_of_column(r->tail, f, c);
     const dlab_column_kind kind = r->per_run ? DLAB_COLUMN_MEAN : dlab_kind_of_column(r->metrics, c);
     *out = nothing;
     if (r->n == 0) return DLAB_OK;

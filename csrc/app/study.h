@@ -105,6 +105,9 @@ void dlab_append_warning_codes(dlab_appender *to, uint32_t codes);
 /* Whether a metric can differ between the runs of a point; see dlab_metric_variation. */
 dlab_variation dlab_study_variation(dlab_study *s, size_t point, const char *metric);
 
+/* The allowance for rare, large values that the runs of a point may have missed. */
+dlab_tail dlab_study_tail(dlab_study *s, size_t point);
+
 /* What follows "WORD." at the start of a name, or NULL. */
 const char *dlab_after_word(const char *name, const char *word);
 

@@ -8,6 +8,7 @@
 #include "engine/frame/unfinished.h"
 #include "engine/frame/condition.h"
 #include "engine/frame/load_model.h"
+#include "engine/frame/chance.h"
 #include "engine/frame/metric_rules.h"
 #include "engine/containers/bisect.h"
 #include "engine/containers/rows.h"
@@ -124,29 +125,36 @@ static const dlab_unsettled *find_unsettled(const dlab_study *s, size_t point)
 typedef struct sampling {
     dlab_variation variation;
     double pieces; /* the independent pieces in which each run measures it; 0 if a run counts as a whole */
+    dlab_tail tail;
 } sampling;
 
 static sampling find_sampling(dlab_study *s, size_t point, const char *metric)
 {
     sampling result = { .variation = DLAB_MAY_VARY };
-    const bool has_rule = metric == NULL || dlab_metric_has_rule(s->model, metric);
-    const bool has_pieces =
-        metric != NULL && dlab_metric_is_piecewise(s->model, metric) && find_unsettled(s, point) == NULL;
-    if (!has_rule && !has_pieces) return result;
-
     dlab_memory memory = { .budget = (size_t)1 << 30 };
     dlab_ready ready;
-    const bool is_valid = make_ready(s, point, &ready, &memory);
-    if (is_valid && has_rule) {
-        const bool missed = dlab_runs_miss_an_upset(
-            s->model, &s->plan->metrics, metrics_row(s, point * s->reps), s->reps, ready.row, &ready.pool);
-        result.variation =
-            dlab_metric_variation(s->model, metric, ready.row, &ready.pool, missed, may_have_drawn(s, point));
+    if (make_ready(s, point, &ready, &memory)) {
+        const dlab_model *model = s->model;
+        const dlab_layout *metrics = &s->plan->metrics;
+        const void *runs = metrics_row(s, point * s->reps);
+        const dlab_run_facts facts = {
+            .miss_an_upset = dlab_runs_miss_an_upset(model, metrics, runs, s->reps, ready.row, &ready.pool),
+            .meet_chance = dlab_runs_meet_chance(model, metrics, runs, s->reps, ready.row, &ready.pool),
+            .policy_drew = may_have_drawn(s, point),
+        };
+        result.variation = dlab_metric_variation(model, metric, ready.row, &ready.pool, facts);
+        if (metric != NULL && dlab_metric_is_piecewise(model, metric) && find_unsettled(s, point) == NULL)
+            result.pieces = dlab_pieces_of_run(model, ready.row, &ready.pool);
+        dlab_run_counts counts = { 0 };
+        for (size_t rep = 0; rep < s->reps; rep++)
+            dlab_run_counts_add(&counts, metrics, metrics_row(s, point * s->reps + rep));
+        result.tail = dlab_tail_of_point(model, ready.row, &ready.pool, counts, s->confidence);
     }
-    if (is_valid && has_pieces) result.pieces = dlab_pieces_of_run(s->model, ready.row, &ready.pool);
     dlab_ready_close(&ready);
     return result;
 }
+
+dlab_tail dlab_study_tail(dlab_study *s, size_t point) { return find_sampling(s, point, NULL).tail; }
 
 dlab_variation dlab_study_variation(dlab_study *s, size_t point, const char *metric)
 {
@@ -180,7 +188,8 @@ dlab_interval dlab_study_merge_side(dlab_study *s, size_t point, const dlab_colu
                                    .n = n,
                                    .buckets = buckets(s, column),
                                    .per_run = influence != NULL && is_extreme,
-                                   .pieces = sampled.pieces };
+                                   .pieces = sampled.pieces,
+                                   .tail = sampled.tail };
     dlab_merged merged = { .level.confidence = s->confidence };
     if (dlab_column_merge_next(&local, &all, sampled.variation, &merged, &out, &s->err) == DLAB_OK)
         for (size_t rep = 0, run = 0; influence != NULL && rep < s->reps; rep++)

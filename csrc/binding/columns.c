@@ -6,6 +6,7 @@
 
 #include "app/app.h"
 #include "app/omissions.h"
+#include "binding/rows.h"
 #include "engine/containers/rows.h"
 
 /* Rows copied out of the metrics for one group at a time. */
@@ -91,6 +92,7 @@ typedef struct merging {
     int per_run;
     const int8_t *variations; /* `count` for each group, from the current one on; NULL: all may vary */
     const double *pieces;     /* like `variations`; NULL: each run counts as a whole */
+    const dlab_tail *tails;   /* one for each group; NULL: none */
     double *influence;        /* of the runs of the current group on the last column; NULL: not wanted */
     dlab_merged merged;
 } merging;
@@ -106,6 +108,7 @@ static int merge_group(const dlab_py_metrics *m, const copies *c, size_t n, merg
                               .n = n,
                               .buckets = dlab_py_metrics_buckets(m),
                               .per_run = how->per_run != 0 };
+    if (how->tails != NULL) rows.tail = *how->tails++;
     dlab_merged_forget(&how->merged);
     for (int i = 0; i < how->count && code == DLAB_OK && (n == 1 || !dlab_py_poll(gil, 0)); i++) {
         dlab_interval v;
@@ -187,25 +190,27 @@ static PyObject *core_merge(PyObject *module, PyObject *args)
 {
     const char *model, *output = NULL;
     PyObject *rows, *buckets, *index, *offsets, *variations = Py_None, *influence = Py_None, *result = NULL;
-    PyObject *pieces = Py_None;
+    PyObject *pieces = Py_None, *tails = Py_None;
     merging how = { .count = -1 };
     dlab_py_metrics m;
     dlab_py_groups groups;
-    if (!PyArg_ParseTuple(args, "sOOOOd|ziiOpOO:merge", &model, &rows, &buckets, &index, &offsets,
+    if (!PyArg_ParseTuple(args, "sOOOOd|ziiOpOOO:merge", &model, &rows, &buckets, &index, &offsets,
                           &how.merged.level.confidence, &output, &how.first, &how.count, &variations,
-                          &how.per_run, &influence, &pieces))
+                          &how.per_run, &influence, &pieces, &tails))
         return NULL;
     if (dlab_py_inside(how.merged.level.confidence, 0, 1, "confidence") < 0) return NULL;
     if (dlab_py_metrics_open(&m, module, model, output, rows, buckets) < 0) return NULL;
     if (choose_columns(&m, &how) == 0 &&
         dlab_py_groups_open(&groups, index, offsets, (size_t)PyArray_SIZE(m.rows)) == 0) {
         const size_t runs = (size_t)(groups.offsets[groups.count] - groups.offsets[0]);
-        void *known, *effects, *piece_counts;
+        void *known, *effects, *piece_counts, *allowances;
         if (data_of(variations, NPY_INT8, groups.count * (size_t)how.count, "variations", &known) &&
             data_of(pieces, NPY_DOUBLE, groups.count * (size_t)how.count, "pieces", &piece_counts) &&
+            data_of(tails, NPY_DOUBLE, groups.count * DLAB_PY_TAIL_NUMBERS, "tails", &allowances) &&
             data_of(influence, NPY_DOUBLE, runs, "influence", &effects)) {
             how.variations = known;
             how.pieces = piece_counts;
+            how.tails = allowances;
             how.influence = effects;
             result = merge(&m, &groups, &how);
         }
@@ -477,7 +482,7 @@ PyMethodDef dlab_py_columns_methods[] = {
                 "rows of that output table and buckets the cells of its histograms.") },
     { "merge", core_merge, METH_VARARGS,
       PyDoc_STR("merge(model, metrics, buckets, index, offsets, confidence, output=None, first=0, count=-1, "
-                "variations=None, per_run=False, influence=None, pieces=None, /)\n--\n\n"
+                "variations=None, per_run=False, influence=None, pieces=None, tails=None, /)\n--\n\n"
                 "(groups, columns, 5): mean low high se n over the rows index[offsets[g]:offsets[g + 1]].\n"
                 "Only count columns from first on; -1: all the others. influence receives that of each\n"
                 "row on the last column.") },

@@ -40,14 +40,15 @@ static PyObject *core_estimate_contrast(PyObject *Py_UNUSED(module), PyObject *a
     dlab_side a = { .n = 0 }, b = { .n = 0 };
     dlab_quantity_range range = { .hit = 0 };
     dlab_level level = { .confidence = 0 };
-    int ratio, paired, variation;
-    if (!PyArg_ParseTuple(args, "p(ddd)O(ddd)Op(ddi)d:estimate_contrast", &ratio, &a.interval.mean,
+    int ratio, paired, variation, is_mean;
+    if (!PyArg_ParseTuple(args, "p(ddd)O(ddd)Op(ddip)d:estimate_contrast", &ratio, &a.interval.mean,
                           &a.interval.low, &a.interval.high, &of_a, &b.interval.mean, &b.interval.low,
-                          &b.interval.high, &of_b, &paired, &range.min, &range.max, &variation,
+                          &b.interval.high, &of_b, &paired, &range.min, &range.max, &variation, &is_mean,
                           &level.confidence) ||
         dlab_py_inside(level.confidence, 0, 1, "confidence") < 0)
         return NULL;
     range.variation = (dlab_variation)variation;
+    range.is_mean = is_mean != 0;
     PyArrayObject *x = dlab_py_vector(of_a, NPY_DOUBLE, "influence");
     PyArrayObject *y = x != NULL ? dlab_py_vector(of_b, NPY_DOUBLE, "influence") : NULL;
     if (y != NULL) {
@@ -126,7 +127,7 @@ PyMethodDef dlab_py_estimator_methods[] = {
           "estimate_contrast(ratio, a, influence_a, b, influence_b, paired, within, confidence, "
           "/)\n--\n\n"
           "Mean, low, high, se and n of b - a or b / a. Each side is (mean, low, high); within is (min, "
-          "max, variation).") },
+          "max, variation, is_mean).") },
     { "unsettled", core_unsettled, METH_VARARGS,
       PyDoc_STR("unsettled(trends, names, /)\n--\n\n"
                 "(point, histogram, direction of its drift or 0, sentence, size) for each unsettled one.") },

@@ -46,4 +46,8 @@ PyObject *dlab_py_variations(PyObject *module, PyObject *args);
 /* The function `pieces` of the module. */
 PyObject *dlab_py_pieces(PyObject *module, PyObject *args);
 
+/* The function `tails` of the module. It returns each dlab_tail as a row of numbers. */
+enum { DLAB_PY_TAIL_NUMBERS = sizeof(dlab_tail) / sizeof(double) };
+PyObject *dlab_py_tails(PyObject *module, PyObject *args);
+
 #endif

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "binding/rows.h"
+#include "engine/frame/chance.h"
 #include "engine/frame/condition.h"
 #include "engine/frame/metric_rules.h"
 #include "engine/frame/policy.h"
@@ -13,7 +14,7 @@
 typedef struct point_traits {
     uint64_t rules_held; /* a bit for each row of the model's `varying` */
     double method;
-    bool has_random_faults, missed_upset, has_random_policy;
+    bool has_random_faults, missed_upset, meets_chance, has_random_policy;
 } point_traits;
 
 enum { TRAIT_RULES_MAX = 64, KNOWN_TRAITS_MAX = 32 };
@@ -64,8 +65,10 @@ static point_traits read_traits(const rows_call *call, const variations_call *v,
     const char *runs = v->runs + index * v->reps * model->metrics_size;
     point_traits traits = {
         .method = v->method.field != NULL ? dlab_field_number(v->method.field, row + v->method.base) : 0,
-        .has_random_faults = dlab_metric_variation(model, NULL, row, pool, false, false) != DLAB_MAY_VARY,
+        .has_random_faults =
+            dlab_metric_variation(model, NULL, row, pool, (dlab_run_facts){ 0 }) != DLAB_MAY_VARY,
         .missed_upset = dlab_runs_miss_an_upset(model, &call->info->metrics.layout, runs, v->reps, row, pool),
+        .meets_chance = dlab_runs_meet_chance(model, &call->info->metrics.layout, runs, v->reps, row, pool),
         .has_random_policy = v->drew[index] != 0 && dlab_row_has_own_policy(model->params, row, pool),
     };
     const dlab_situation situation = { .params = row, .pool = pool };
@@ -77,11 +80,14 @@ static point_traits read_traits(const rows_call *call, const variations_call *v,
 static bool are_traits_equal(point_traits a, point_traits b)
 {
     return a.rules_held == b.rules_held && a.method == b.method && a.missed_upset == b.missed_upset &&
-           a.has_random_faults == b.has_random_faults && a.has_random_policy == b.has_random_policy;
+           a.has_random_faults == b.has_random_faults && a.meets_chance == b.meets_chance &&
+           a.has_random_policy == b.has_random_policy;
 }
 
+/* The column after the last stands for those that have no rule of their own, such as a service's. */
 static const char *metric_of_column(const dlab_py_view *view, int column)
 {
+    if (column == view->column_count) return NULL;
     return view->layout.fields[view->columns[column].field].name;
 }
 
@@ -101,12 +107,13 @@ static int visit_variations(rows_call *call, size_t index, void *data)
         v->known_traits[v->known_count] = traits;
         v->known_answers[v->known_count++] = out;
     }
+    const dlab_run_facts facts = { .miss_an_upset = traits.missed_upset,
+                                   .meet_chance = traits.meets_chance,
+                                   .policy_drew = v->drew[index] != 0 };
     for (int k = 0; k < v->count; k++) {
         const char *metric = metric_of_column(view, v->first + k);
         if (k > 0 && metric == metric_of_column(view, v->first + k - 1)) out[k] = out[k - 1];
-        else
-            out[k] = (int8_t)dlab_metric_variation(model, metric, call->ready.row, &call->ready.pool,
-                                                   traits.missed_upset, v->drew[index] != 0);
+        else out[k] = (int8_t)dlab_metric_variation(model, metric, call->ready.row, &call->ready.pool, facts);
     }
     return 0;
 }
@@ -114,14 +121,11 @@ static int visit_variations(rows_call *call, size_t index, void *data)
 static PyObject *list_variations(rows_call *call, variations_call *v)
 {
     const dlab_py_view *view = &call->info->metrics;
-    if (v->first < 0 || v->count < 0 || v->count > view->column_count - v->first)
+    if (v->first < 0 || v->count < 0 || v->count > view->column_count + 1 - v->first)
         return PyErr_Format(PyExc_ValueError, "%s has %d columns", view->name, view->column_count);
     const npy_intp dims[] = { (npy_intp)call->count, v->count };
     PyObject *result = PyArray_ZEROS(2, dims, NPY_INT8, 0);
-    bool ruled = false;
-    for (int k = 0; k < v->count; k++)
-        ruled |= dlab_metric_has_rule(call->info->model, metric_of_column(view, v->first + k));
-    if (result == NULL || !ruled) return result;
+    if (result == NULL) return NULL;
     v->out = PyArray_DATA((PyArrayObject *)result);
     call->skips_invalid = true;
     if (parse_varying(call, v) < 0 || dlab_py_rows_each(call, visit_variations, v) < 0) Py_CLEAR(result);

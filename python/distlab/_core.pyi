@@ -185,6 +185,11 @@ def pieces(
 ) -> NDArray[np.float64] | None:
     """(rows, count) independent pieces of a run for the columns from first on; None if none is piecewise."""
 
+def tails(
+    model: str, params: NDArray[Any], pool: Pool, metrics: NDArray[Any], confidence: float, /
+) -> NDArray[np.float64]:
+    """(rows, 3) dlab_tail of each row of parameters with its runs, for `merge`."""
+
 def unsettled(trends: NDArray[np.uint64], names: dict[int, str], /) -> list[tuple[int, str, int, str, float]]:
     """(point, histogram, direction of its drift or 0, sentence, size) for each unsettled one."""
 
@@ -529,6 +534,7 @@ def merge(
     per_run: bool = False,
     influence: NDArray[np.float64] | None = None,
     pieces: NDArray[np.float64] | None = None,
+    tails: NDArray[np.float64] | None = None,
     /,
 ) -> NDArray[np.float64]:
     """(groups, columns, 5): mean low high se n over the rows index[offsets[g]:offsets[g + 1]].
@@ -635,7 +641,7 @@ def estimate_contrast(
     b: tuple[float, float, float],
     influence_b: NDArray[np.float64],
     paired: bool,
-    within: tuple[float, float, int],
+    within: tuple[float, float, int, bool],
     confidence: float,
     /,
 ) -> Interval: ...

@@ -1,8 +1,9 @@
 """How often 95 % intervals hold the truth: `make intervals`, or `python tests/intervals [MODEL ...]`.
 
 It prints a table by kind of column for the models' defaults and one for runs with a crash, the columns below
-85 %, the coverage of queues against their closed forms, that of rare shares, that of a function's results,
-and that of `dl.rare`. The exit status is 1 if `dl.rare` is below 90 %, or any other kind below 93 %.
+85 %, the coverage of queues against their closed forms, that of rare shares, that of means under heavy tails
+and rare losses, that of a function's results, and that of `dl.rare`. The exit status is 1 if `dl.rare` is
+below 90 %, or any other kind below 93 %.
 """
 
 import argparse
@@ -13,6 +14,7 @@ import numpy as np
 import own_functions
 import rare_events
 import splitting
+import unseen
 
 
 def main() -> int:
@@ -47,6 +49,9 @@ def main() -> int:
             outcomes = list(rare_events.measure(case, args.sweeps, args.seed))
             print(rare_events.describe(name, outcomes), flush=True)
             coverages.append(np.mean([outcome.coverage for outcome in outcomes]))
+    if args.sweeps:
+        cases = {name: case for name, case in unseen.CASES.items() if case.model in names}
+        coverages += unseen.print_table(cases, range(10 * first, 10 * (first + args.sweeps)))
     is_complete = args.sweeps > 0 and not args.models
     if is_complete:
         coverages += own_functions.print_table(10 * args.sweeps, args.seed)

@@ -5,7 +5,8 @@
  * interval, paired or that of Welch, lengthened for its skewness. What the intervals of the sides have beyond
  * Student's, such as a bound or an open end, is added in squares (Zou and Donner, Statistics in Medicine 27,
  * 2008), as far as the pairs do not share it. For outcomes that is the method of Newcombe (Statistics in
- * Medicine 17, 1998). */
+ * Medicine 17, 1998). The allowance for a tail is added last: large values that the runs have missed would
+ * raise both sides, so it cancels as far as the pairs move together. */
 #include "engine/base/estimator.h"
 
 #include <distlab/numerics.h>
@@ -14,6 +15,7 @@ typedef struct moments {
     double n, mean;
     double variance, cubes; /* the second and third moment of the estimate */
     double down, up;        /* from the estimate to its limits */
+    double tail;            /* the allowance for a tail, which `up` leaves out */
     double t;
     bool outcomes;
 } moments;
@@ -30,6 +32,17 @@ typedef struct pair {
 
 static double second(double sum, double n) { return sum / (n * (n - 1)); }
 static double third(double sum, double n) { return n > 2 ? sum / (n * (n - 1) * (n - 2)) : 0; }
+
+/* Split off what the upper limit of a mean has beyond its margin. Other allowances move both limits. */
+static void separate_tail(moments *m, double above, const dlab_level *level)
+{
+    const double se = sqrt(m->variance), skewness = m->cubes / (se * se * se), rounding = 1 + 1e-6;
+    const double up = dlab_mean_margin(se, skewness, INFINITY, above, level);
+    const double down = dlab_mean_margin(se, -skewness, above, INFINITY, level);
+    if (!(m->up > rounding * up && m->down <= rounding * down && isfinite(m->up))) return;
+    m->tail = m->up - up;
+    m->up = up;
+}
 
 static moments moments_of(const dlab_side *s, double scale, const dlab_quantity_range *range,
                           dlab_level *level)
@@ -50,6 +63,8 @@ static moments moments_of(const dlab_side *s, double scale, const dlab_quantity_
     m.variance = second(m.variance, m.n);
     m.cubes = third(m.cubes, m.n);
     m.t = m.n > 1 ? dlab_level_t(level, m.n - 1) : NAN;
+    if (range->is_mean && isinf(range->max) && m.n > 1 && m.variance > 0)
+        separate_tail(&m, m.mean - scale * range->min, level);
     return m;
 }
 
@@ -132,8 +147,8 @@ static double excess(double margin, double factor, double variance)
     return fmax(square(margin) - square(factor) * variance, 0);
 }
 
-/* The distance from b + c a to its upper limit if `side` is 1, to its lower limit if it is -1. */
-static double reach(const pair *p, double c, double side)
+/* The same as `reach` below, without tails. */
+static double reach_of_runs(const pair *p, double c, double side)
 {
     const moments *a = &p->a, *b = &p->b;
     const double of_a = c == 0 ? 0 : fabs(c) * (c * side > 0 ? a->up : a->down),
@@ -159,6 +174,14 @@ static double reach(const pair *p, double c, double side)
     /* The error of an open quantile comes from its tail, and says little about its lower limit. The sum
      * reaches no further than both sides at their limits. */
     return isinf(a->up + b->up) ? fmin(found, of_a + of_b) : found;
+}
+
+/* The distance from b + c a to its upper limit if `side` is 1, to its lower limit if it is -1. */
+static double reach(const pair *p, double c, double side)
+{
+    const double of_a = side * c * p->a.tail, of_b = side * p->b.tail;
+    const double outwards = fmax(of_a, 0) + fmax(of_b, 0), inwards = fmin(of_a, 0) + fmin(of_b, 0);
+    return reach_of_runs(p, c, side) + fmax(outwards + fmax(p->correlation, 0) * inwards, 0);
 }
 
 /* An interval without limits. Returns whether the sides have the limits to give it some. */

@@ -2,7 +2,7 @@
  *
  * It is Student's t interval (for a ratio with the delta method), lengthened on the side of the long tail. If
  * each run is one trial, it is Wilson's interval. If all runs agree, it is a bound, which counts the
- * independent pieces of the runs where these are known. */
+ * independent pieces of the runs where these are known. The upper limit then allows for a known tail. */
 #include "engine/base/estimator.h"
 
 #include <distlab/numerics.h>
@@ -41,7 +41,8 @@ static dlab_interval allow_for_others(dlab_interval v, double runs, const dlab_q
 /* Whether the quantity is a share, and no hit can affect more than one piece of a run. */
 static bool has_pieces(const dlab_quantity_range *range)
 {
-    const bool is_undisturbed = range->variation == DLAB_MAY_VARY || range->variation == DLAB_VARIES;
+    const bool is_undisturbed = range->variation == DLAB_MAY_VARY || range->variation == DLAB_VARIES ||
+                                range->variation == DLAB_MEETS_CHANCE;
     return range->pieces >= 1 && range->min == 0 && range->max == 1 && is_undisturbed;
 }
 
@@ -123,16 +124,31 @@ static double gamma_limit(double above, double se, const dlab_level *level)
     return above * dlab_gamma_p_inverse(shape, tail) / shape;
 }
 
-/* The distance from the mean to its limit on one side. `skewness` is as in dlab_skewed_factor; `ahead` and
- * `behind` are the distances to the end of the range on this side and on the other. Values that scatter
- * widely beside the end of their range are skewed even if the sample does not show it: as much as a gamma
- * distribution, at least. */
-static double margin(double se, double skewness, double ahead, double behind, const dlab_level *level)
+/* Values that scatter widely beside the end of their range are skewed even if the sample does not show it: as
+ * much as a gamma distribution, at least. */
+double dlab_mean_margin(double se, double skewness, double ahead, double behind, const dlab_level *level)
 {
     const double least = behind > 0 && behind < ahead ? 2 * se / behind * (1 - behind / ahead) : 0;
     const double found = se * dlab_skewed_factor(level, fmax(skewness, least));
     if (!(found > 0.5 * ahead && ahead > 0 && skewness <= 0)) return found;
     return fmin(found, ahead - gamma_limit(ahead, se, level));
+}
+
+/* Raise the upper limit for a tail. Each of its factors gives a limit, and the lower one is taken: the margin
+ * is huge after a run has met a large value, and the factor on the mean is too large for a quantity that
+ * hardly depends on the tail. */
+static dlab_interval allow_for_tail(dlab_interval v, const dlab_quantity_range *range)
+{
+    const dlab_tail *tail = &range->tail;
+    if (range->variation == DLAB_CANNOT_VARY) return v;
+    if (isinf(tail->mean_factor)) {
+        v.high = INFINITY;
+    } else if (tail->mean_factor > 1) {
+        const double by_margin = v.mean + tail->error_factor * (v.high - v.mean);
+        v.high = fmax(v.high, fmin(by_margin, v.mean + (tail->mean_factor - 1) * fabs(v.mean)));
+    }
+    v.high += tail->delay;
+    return v;
 }
 
 /* A fault that shifts a run by nanoseconds tells nothing about one that hits it. Near the end of the range,
@@ -197,14 +213,15 @@ dlab_interval dlab_estimate_mean(const double *num, const double *den, size_t n,
             v = bound_by_pieces(v, runs * range->pieces, level->confidence);
         if (runs < 2 && range->variation != DLAB_CANNOT_VARY)
             v = (dlab_interval){ v.mean, range->min, range->max, NAN, v.n };
-        return dlab_interval_cut(v, range->min, range->max);
+        return dlab_interval_cut(allow_for_tail(v, range), range->min, range->max);
     }
     /* Only runs that measured something tell how much they scatter. */
     (void)dlab_level_t(level, fmax(runs - 1, 1));
     const double error = scale * v.se;
     const double skewness = n > 2 ? cubes / (count * (count - 1) * (count - 2)) / (error * error * error) : 0;
-    v.low = v.mean - margin(v.se, -skewness, above, below, level);
-    v.high = v.mean + margin(v.se, skewness, below, above, level);
+    v.low = v.mean - dlab_mean_margin(v.se, -skewness, above, below, level);
+    v.high = v.mean + dlab_mean_margin(v.se, skewness, below, above, level);
+    v = allow_for_tail(v, range);
     if (has_pieces(range)) v = allow_for_clusters(v, num, den, n, range->pieces, level->confidence);
     if (dlab_misses_an_upset(range) ||
         (range->variation == DLAB_RANDOM_FAULTS && dlab_nearly_all_agree(num, den, n, range)))

@@ -112,7 +112,10 @@ dlab_interval dlab_estimate_quantile(const dlab_merged_runs *m, double q, const 
         return (dlab_interval){ v.mean, v.mean, v.mean, 0, v.n };
 
     const bool faults = range->variation == DLAB_RANDOM_FAULTS;
-    const bool one_value_each = alike || runs < 2 || (faults && nearly_all_alike(m, range, influence));
+    /* Equal values, as from a constant delay, are no reason to think that chance changes whole runs. */
+    const bool alike_by_chance = alike && range->variation != DLAB_MEETS_CHANCE;
+    const bool one_value_each =
+        alike_by_chance || runs < 2 || (faults && nearly_all_alike(m, range, influence));
 
     /* Many values can equal the quantile, so the runs are compared on both sides of it. */
     const tail from = tail_above(m, ceil(x) - 1, influence);

@@ -73,8 +73,7 @@ static bool cells_have_random_faults(const dlab_field *table, const char *params
     return false;
 }
 
-/* Does chance decide when faults happen, or which node they strike? `fields` lie at `base` in the row.
- * Without a row: can it? */
+/* Does chance decide when faults happen, or which node they strike? `fields` lie at `base` in the row. */
 static bool has_random_faults(const dlab_model *model, const dlab_field *fields, size_t base,
                               const char *params, const dlab_pool *pool)
 {
@@ -83,7 +82,6 @@ static bool has_random_faults(const dlab_model *model, const dlab_field *fields,
         bool found = false;
         if (f->type == DLAB_COMPONENT)
             found = has_random_faults(model, f->fields, base + f->offset, params, pool);
-        else if (params == NULL) found = is_plan || is_fault_rate(f);
         else if (is_plan)
             found = !dlab_field_is_default(f, params + base) && holds(model, &random_plan, params, pool);
         else if (f->type == DLAB_TABLE) found = cells_have_random_faults(f, params + base, pool);
@@ -91,15 +89,6 @@ static bool has_random_faults(const dlab_model *model, const dlab_field *fields,
         if (found) return true;
     }
     return false;
-}
-
-bool dlab_metric_has_rule(const dlab_model *model, const char *metric)
-{
-    int choice;
-    for (const dlab_when *row = model->varying; row != NULL && row->names != NULL; row++)
-        if (dlab_when_is_about(row, metric)) return true;
-    return model->exact || model->upsets != NULL || exact_method(model, &choice).field != NULL ||
-           has_random_faults(model, model->params, 0, NULL, NULL);
 }
 
 static bool is_ever_counted(const dlab_field *count, const char *runs, size_t n, size_t size)
@@ -132,6 +121,7 @@ dlab_quantity_range dlab_column_range(const dlab_field *f, const dlab_column *c,
     }
     range.outcome =
         c->part == DLAB_WHOLE && (f->type == DLAB_BOOL || f->type == DLAB_INT || f->type == DLAB_RATIO);
+    range.is_mean = c->part != DLAB_QUANTILE;
     return range;
 }
 
@@ -145,18 +135,18 @@ static bool varies(const dlab_model *model, const dlab_when *row, const void *pa
 
 /* binding/variations.c shares answers between points, so its point_traits must have all that is read here. */
 dlab_variation dlab_metric_variation(const dlab_model *model, const char *metric, const void *params,
-                                     const dlab_pool *pool, bool missed, bool drew)
+                                     const dlab_pool *pool, dlab_run_facts runs)
 {
     const bool faults = has_random_faults(model, model->params, 0, params, pool);
-    if (metric == NULL) return faults ? DLAB_RANDOM_FAULTS : DLAB_MAY_VARY;
-    dlab_variation found = is_exact(model, params) ? DLAB_CANNOT_VARY : DLAB_MAY_VARY;
+    const dlab_variation unknown = runs.meet_chance ? DLAB_MEETS_CHANCE : DLAB_MAY_VARY;
+    if (metric == NULL) return faults ? DLAB_RANDOM_FAULTS : unknown;
+    dlab_variation found = is_exact(model, params) ? DLAB_CANNOT_VARY : unknown;
     for (const dlab_when *row = model->varying; row != NULL && row->names != NULL; row++)
         if (found != DLAB_CANNOT_VARY && dlab_when_is_about(row, metric))
-            found = varies(model, row, params, pool, drew) ? DLAB_VARIES : DLAB_CANNOT_VARY;
+            found = varies(model, row, params, pool, runs.policy_drew) ? DLAB_VARIES : DLAB_CANNOT_VARY;
     if (found == DLAB_CANNOT_VARY) return found;
-    if (faults) return missed ? DLAB_CAN_BE_UPSET : DLAB_RANDOM_FAULTS;
-    if (!missed) return found;
-    return found == DLAB_VARIES ? DLAB_CAN_BE_UPSET : DLAB_MAY_BE_UPSET;
+    if (runs.miss_an_upset) return DLAB_CAN_BE_UPSET;
+    return faults ? DLAB_RANDOM_FAULTS : found;
 }
 
 bool dlab_metric_is_transient(const dlab_model *model, const char *metric, const void *params,

@@ -15,14 +15,17 @@ dlab_quantity_range dlab_column_range(const dlab_field *f, const dlab_column *c,
 bool dlab_runs_miss_an_upset(const dlab_model *model, const dlab_layout *metrics, const void *runs, size_t n,
                              const void *params, const dlab_pool *pool);
 
-/* Whether the metric can differ between runs. `missed` is the answer of the function above. `drew` is false
- * only if all runs have reported that their policies drew no random numbers. NULL stands for a column of a
- * service, which has no rule of its own, but shares the random faults. */
-dlab_variation dlab_metric_variation(const dlab_model *model, const char *metric, const void *params,
-                                     const dlab_pool *pool, bool missed, bool drew);
+/* What the runs of a point have shown. */
+typedef struct dlab_run_facts {
+    bool miss_an_upset; /* the answer of the function above */
+    bool meet_chance;   /* that of dlab_runs_meet_chance */
+    bool policy_drew;   /* false only if all runs have reported that their policies drew no random numbers */
+} dlab_run_facts;
 
-/* Can the answer for this metric depend on the parameters? */
-bool dlab_metric_has_rule(const dlab_model *model, const char *metric);
+/* Whether the metric can differ between runs. NULL stands for a column of a service, which has no rule of its
+ * own, but shares the chance and the random faults. */
+dlab_variation dlab_metric_variation(const dlab_model *model, const char *metric, const void *params,
+                                     const dlab_pool *pool, dlab_run_facts runs);
 
 /* Does this histogram describe a transient? */
 bool dlab_metric_is_transient(const dlab_model *model, const char *metric, const void *params,

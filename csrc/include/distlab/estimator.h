@@ -21,13 +21,20 @@ typedef struct dlab_level {
 double dlab_level_t(dlab_level *level, double df);
 
 typedef enum dlab_variation {
-    DLAB_MAY_VARY, /* unknown; a value that all runs share is exact, unless it is 0 or at a limit */
+    DLAB_MAY_VARY, /* no sign of chance; a value that all runs share is exact, unless it is 0 or at a limit */
     DLAB_VARIES,
     DLAB_CANNOT_VARY,
-    DLAB_MAY_BE_UPSET, /* as DLAB_MAY_VARY, but all runs have missed an event that changes a whole run */
-    DLAB_CAN_BE_UPSET, /* as DLAB_VARIES, but all runs have missed such an event */
+    DLAB_MEETS_CHANCE, /* the runs are random, and nothing proves that this quantity is not */
+    DLAB_CAN_BE_UPSET, /* it varies, and all runs have missed an event that changes a whole run */
     DLAB_RANDOM_FAULTS /* it varies, and a rare run can meet worse faults than all of these */
 } dlab_variation;
+
+/* How far rare, large values that the runs have missed can raise a mean. All zero: not at all. */
+typedef struct dlab_tail {
+    double mean_factor;  /* the truth is at most this multiple of the estimate; infinite: no bound is known */
+    double error_factor; /* nor is it further above than this multiple of the usual margin */
+    double delay;        /* except for this amount */
+} dlab_tail;
 
 /* What is known of a quantity before it is measured. */
 typedef struct dlab_quantity_range {
@@ -38,6 +45,8 @@ typedef struct dlab_quantity_range {
     /* Of a share in 0..1: a run consists of at least this many independent pieces of equal size. Up to 1: a
      * hit may affect a whole run. It is ignored with random faults and with upsets. */
     double pieces;
+    dlab_tail tail; /* of a mean */
+    bool is_mean;   /* in a comparison: both sides come from dlab_estimate_mean, and may share a tail */
 } dlab_quantity_range;
 
 /* The ratio sum(num) / sum(den) of n runs; their mean if den is NULL. If `influence` is not NULL, it receives

@@ -14,7 +14,7 @@ from distlab._base.descriptors import Field
 UNBOUNDED = 1e15  # a bound of a metric's range counts as infinite from this magnitude on
 EXTREMES = ("maximum", "minimum")  # kinds of column that describe only the runs made, not a population
 VARIATIONS = {None: 0, True: 1, False: 2}  # maps `Range.varies` to the C enum dlab_variation
-MISSES_AN_UPSET, RANDOM_FAULTS = (3, 4), 5  # further values of dlab_variation
+MISSES_AN_UPSET, RANDOM_FAULTS = 4, 5  # further values of dlab_variation
 
 
 class Interval(NamedTuple):
@@ -36,6 +36,7 @@ class Range(NamedTuple):
     # Whether runs can differ. None means unknown: they may differ even if all values seen are at one end of
     # the range.
     varies: bool | None = None
+    is_mean: bool = False  # of a model's column, so the sides of a comparison may share a heavy tail
 
 
 class Side(NamedTuple):
@@ -60,10 +61,13 @@ def range_of(metric: Field, part: str = "whole") -> Range:
     low, high = metric.min, metric.max
     if part == "se" or metric.choices:
         return Range(varies=False)
+    is_mean = part != "quantile"
     if not low < high:
-        return Range(-math.inf)
+        return Range(-math.inf, is_mean=is_mean)
     outcome = (low, high) == (0, 1) and metric.type in ("bool", "int")
-    return Range(low if low > -UNBOUNDED else -math.inf, high if high < UNBOUNDED else math.inf, outcome)
+    low = low if low > -UNBOUNDED else -math.inf
+    high = high if high < UNBOUNDED else math.inf
+    return Range(low, high, outcome, is_mean=is_mean)
 
 
 def _estimate(values: Array, within: Range, confidence: float) -> tuple[Interval, Array]:
@@ -101,7 +105,7 @@ def between(
     or ratio of the overall maxima.
     """
     sides = (a.interval, a.influence, b.interval, b.influence)
-    core_range = (within.low, within.high, VARIATIONS[within.varies])
+    core_range = (within.low, within.high, VARIATIONS[within.varies], within.is_mean)
     estimate = Interval(*_core.estimate_contrast(what == "ratio", *sides, paired, core_range, confidence))
     with np.errstate(divide="ignore", invalid="ignore"):
         value = float(np.divide(b.value, a.value) if what == "ratio" else np.subtract(b.value, a.value))

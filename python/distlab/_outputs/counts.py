@@ -156,12 +156,13 @@ class Counted:
         confidence: float,
         *,
         varies: Array | None = None,
+        tails: Array | None = None,
         per_run: bool = False,
         influence: Array | None = None,
     ) -> Array:
         """Return mean, low, high, se and n at each point.
 
-        `per_run` is ignored: a counter is always averaged over runs.
+        `per_run` and `tails` are ignored: a counter is always averaged over runs, and is not a time.
         """
         stats = np.empty((len(self.values), 5))
         effects = np.empty(self.values.shape)
@@ -174,7 +175,7 @@ class Counted:
         return stats
 
     def growing(
-        self, column: str, point: int, counts: Sequence[int], confidence: float, varies: Array
+        self, column: str, point: int, counts: Sequence[int], confidence: float, varies: Array, tails: Array
     ) -> Array:
         """Return mean, low, high, se and n over a point's first n repetitions, for each n in `counts`."""
         values = self.values[point][~np.isnan(self.values[point])]

@@ -17,7 +17,7 @@ from distlab._base.aliases import Array
 from distlab._base.checks import plural
 from distlab._base.intervals import EXTREMES, MISSES_AN_UPSET, RANDOM_FAULTS
 from distlab._base.word_lists import join_words
-from distlab._outputs import failures, merged, omitted, tails, warned
+from distlab._outputs import failures, merged, omitted, warned
 
 if TYPE_CHECKING:
     from distlab._base.descriptors import Column
@@ -41,6 +41,7 @@ class Reason(NamedTuple):
 
 
 OVERLOADED = Reason("overload", "under overload there is no steady state, so more runs do not help")
+UNBOUNDED_TAIL = Reason("tail", "a distribution has an infinite variance; give its Pareto tail a `high`")
 
 
 def all_agree(stats: Mapping[str, Any], column: Column) -> Any:
@@ -78,6 +79,12 @@ def _count_beyond(total: int, level: float) -> int:
     return math.floor(total * (1 - level) + 1e-9)
 
 
+def has_unbounded_tail(sweep: Sweep, column: Column, point: int) -> bool:
+    """Return whether an open interval is that of a mean, at a point whose tail has no known bound."""
+    is_mean = column.kind in ("mean", "ratio")
+    return is_mean and sweep.reps > 1 and math.isinf(merged.tails(sweep, sweep.confidence)[point, 0])
+
+
 def _find_reason(sweep: Sweep, column: Column, point: int, stats: Mapping[str, Array]) -> Reason:
     if _find_overloaded(sweep)[point]:
         return OVERLOADED
@@ -85,9 +92,11 @@ def _find_reason(sweep: Sweep, column: Column, point: int, stats: Mapping[str, A
     se = stats["se"].flat[point]
     agree = Reason("agree", f"all {runs} runs agree, which does not tell how far a rare run is off")
     if column.kind != "quantile" or column.q is None:
+        if has_unbounded_tail(sweep, column, point):
+            return UNBOUNDED_TAIL
         return agree if se == 0 else Reason("unmeasured", "too few runs have measured it; raise reps")
     variation = sweep._variation(column.name, np.s_[point : point + 1]).item()
-    if variation in MISSES_AN_UPSET and 1 - column.q < 2 * other_runs(runs, sweep.confidence):
+    if variation == MISSES_AN_UPSET and 1 - column.q < 2 * other_runs(runs, sweep.confidence):
         event = "a rare event that changes a whole run, such as a crash"
         return Reason("upset", f"none of the {runs} runs has met {event}; raise reps")
     counts = sweep.histogram(column.name.rpartition("_")[0], point)[1]
@@ -165,7 +174,7 @@ def agreement_sentence(runs: int, confidence: float) -> str:
 
 def has_random_faults(sweep: Sweep, name: str) -> bool:
     """Return whether a column depends on random faults at any point."""
-    return bool(np.isin(sweep._variation(name), (*MISSES_AN_UPSET, RANDOM_FAULTS)).any())
+    return bool(np.isin(sweep._variation(name), (MISSES_AN_UPSET, RANDOM_FAULTS)).any())
 
 
 def _faults_sentence(runs: int, confidence: float) -> str:
@@ -258,15 +267,13 @@ def remarks(sweep: Sweep, names: Sequence[str], points: Sequence[int] | None = N
     lines += _remark_on_equal_runs(sweep)
     if any(has_random_faults(sweep, column.name) for column in columns):
         lines.append(_faults_sentence(sweep.reps, sweep.confidence))
-    if heavy := next(filter(None, (tails.heavy(sweep, column) for column in columns)), ""):
-        lines.append(f"{tails.sentence(heavy)}.")
     return lines + [extreme_sentence(columns_of_kind, sweep.reps) for columns_of_kind in extremes.values()]
 
 
 def remark_on_one_run(run: Run, names: Sequence[str]) -> list[str]:
     """Return a line if one run says too little: its faults are random, or its columns rest on few values."""
     clauses = _describe_few_values(run, names)
-    if np.isin(merged.variations_of_run(run), (*MISSES_AN_UPSET, RANDOM_FAULTS)).any():
+    if np.isin(merged.variations_of_run(run), (MISSES_AN_UPSET, RANDOM_FAULTS)).any():
         clauses.insert(0, "Faults are random, so this run is one draw")
     return [f"{'; '.join(clauses)}; dl.sweep repeats the run."] if clauses else []
 

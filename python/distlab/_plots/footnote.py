@@ -7,7 +7,7 @@ from collections.abc import Sequence
 import numpy as np
 
 from distlab._base import units
-from distlab._outputs import limits, omitted, tails, undefined, warned
+from distlab._outputs import limits, omitted, undefined, warned
 from distlab._outputs.results import Sweep
 from distlab._outputs.run import Run
 from distlab._plots import bands, captions, warning_marks, zeros
@@ -121,9 +121,6 @@ def text(content: Content, shapes: Sequence[str], words: Sequence[str], has_theo
     parts += [word for word in words if not bands.explains_open_intervals(word)]
     if shape and any(limits.has_random_faults(sweep, name) for sweep, names in sweeps for name in names):
         parts.append("faults strike at random, so a rare run can move a mean beyond its interval")
-    heavy = (tails.heavy(sweep, sweep.column(name)) for sweep, names in sweeps for name in names)
-    if shape and (setting := next(filter(None, heavy), "")):
-        parts.append(tails.sentence(setting))
     parts += _describe_missing(content, words)
     parts += [part for source in sources for part in _cautions(source, has_theory)]
     parts += _describe_warnings(sources)

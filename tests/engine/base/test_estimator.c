@@ -79,7 +79,7 @@ static void shares_of_whole_pieces_are_covered(void **state)
 static void pieces_do_not_count_where_a_run_can_be_upset(void **state)
 {
     (void)state;
-    static const dlab_variation disturbed[] = { DLAB_MAY_BE_UPSET, DLAB_CAN_BE_UPSET, DLAB_RANDOM_FAULTS };
+    static const dlab_variation disturbed[] = { DLAB_CAN_BE_UPSET, DLAB_RANDOM_FAULTS };
     const double zeros[RUNS] = { 0 };
     dlab_quantity_range range = { .min = 0, .max = 1, .pieces = 50 };
     dlab_level level = { .confidence = 0.95 };

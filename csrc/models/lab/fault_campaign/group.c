@@ -70,6 +70,10 @@ int dlab_campaign_group_add(dlab_campaign_group *g, const dlab_tested_metric *me
     g->last_count = (double)h.count;
     g->met_upset = g->met_upset || !dlab_runs_miss_an_upset(s->model, &s->metrics, result->metrics, 1,
                                                             s->ready.row, &s->ready.pool);
+    const uint32_t checksum = dlab_run_checksum(&s->metrics, result->metrics);
+    g->runs_differ = g->runs_differ || (g->num.count > 0 && checksum != g->last_checksum);
+    g->last_checksum = checksum;
+    dlab_run_counts_add(&g->counts, &s->metrics, result->metrics);
     if (dlab_rows_push(&g->num, g->arena.memory, err, parts.num) ||
         dlab_rows_push(&g->den, g->arena.memory, err, parts.den))
         return err->code;
@@ -83,9 +87,16 @@ int dlab_campaign_group_estimate(dlab_campaign_group *g, dlab_level *level, dlab
     const size_t n = g->num.count;
     dlab_quantity_range range = g->range;
     const char *metric = g->metric->table < 0 ? g->metric->name.text : NULL;
+    const dlab_run_facts facts = {
+        .miss_an_upset = !g->met_upset,
+        .meet_chance = g->runs_differ || dlab_row_has_chance(s->model, s->ready.row, &s->ready.pool),
+        .policy_drew = s->drew,
+    };
+    const dlab_tail tail =
+        dlab_tail_of_point(s->model, s->ready.row, &s->ready.pool, g->counts, level->confidence);
+    range.tail = dlab_tail_of_column(tail, &g->metric->field, &g->metric->column);
     if (range.variation != DLAB_CANNOT_VARY)
-        range.variation =
-            dlab_metric_variation(s->model, metric, s->ready.row, &s->ready.pool, !g->met_upset, s->drew);
+        range.variation = dlab_metric_variation(s->model, metric, s->ready.row, &s->ready.pool, facts);
     if (dlab_rows_reserve(&g->influence, n, g->arena.memory, err)) return err->code;
     *out = (dlab_side){ { NAN, NAN, NAN, NAN, 0 }, g->influence.rows, 0 };
     if (isnan(g->largest)) return DLAB_OK;

@@ -5,6 +5,7 @@
 #include <distlab/sweep.h>
 
 #include "engine/containers/rows.h"
+#include "engine/frame/chance.h"
 #include "models/lab/fault_campaign/fault_campaign.h"
 
 typedef struct dlab_campaign_group {
@@ -16,6 +17,9 @@ typedef struct dlab_campaign_group {
     const dlab_tested_metric *metric;
     double last_count; /* of the values in the last run, if the metric is a histogram */
     bool met_upset;
+    bool runs_differ;
+    uint32_t last_checksum;
+    dlab_run_counts counts;
     DLAB_TYPED_ROWS(double) num, den, influence;
     DLAB_TYPED_ROWS(dlab_histogram) histograms; /* this and the rest: only of a quantile */
     dlab_histogram sum;

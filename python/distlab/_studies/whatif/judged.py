@@ -7,7 +7,7 @@ from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, Any
 
 from distlab._diagnostics.studies import HasNotices
-from distlab._outputs import merged, tails
+from distlab._outputs import limits, merged
 from distlab._outputs.unsettled import length_of
 from distlab._studies.rare.advice import advise
 from distlab._studies.whatif import assertion, rule
@@ -115,7 +115,7 @@ def runs_of(sweep: Sweep, name: str, point: int, seconds: float) -> rule.Runs:
         drift(sweep, column, 0),
         length(sweep.model, sweep.data.rows[point]),
         bool(sweep.endless(name).flat[point]),
-        heavy=tails.heavy(sweep, column, point),
+        has_unbounded_tail=limits.has_unbounded_tail(sweep, column, point),
         elsewhere=advise(sweep.model, [name]),
     )
 

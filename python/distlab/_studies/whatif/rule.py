@@ -63,7 +63,7 @@ class Runs(NamedTuple):
     length: tuple[str, float] | None = None  # the parameter for the length of a run, and its value
     endless: bool = False  # a closed form says that the true value is infinite
     reps_max: int = REPS_MAX  # the most repetitions that the call accepts
-    heavy: str = ""  # the name of a heavy-tailed setting on which this mean depends, if any
+    has_unbounded_tail: bool = False  # this is a mean, and a distribution has an infinite variance
     elsewhere: str = ""  # advice on another study that can answer the question with fewer runs, if any
 
 
@@ -143,21 +143,7 @@ def check(claim: Assert, interval: Sequence[float], runs: Runs) -> tuple[str, Re
     has_no_interval = runs.endless and math.isnan(interval[1])
     if not has_no_interval and (drift := _find_invalidating_drift(claim, verdict, runs)):
         return "undecided", _advise_longer_runs(drift, runs)
-    wider = _widen_for_heavy_tail(interval, runs.confidence) if runs.heavy else interval
-    if position(claim, wider) != "undecided":
-        return verdict, Reason()
-    advice = _explain_undecided(claim, wider, runs)
-    if verdict != "undecided" and advice.reps:
-        why = f"{runs.heavy} has a heavy tail, so the truth can lie above the interval"
-        advice = _advise_more_reps(runs, why, advice.reps, "may")
-    return "undecided", advice
-
-
-def _widen_for_heavy_tail(interval: Sequence[float], confidence: float) -> tuple[float, float, float]:
-    """Return the interval with an upper limit from Cantelli's inequality, valid for any distribution."""
-    value, low, high = interval
-    factor = math.sqrt(confidence / (1 - confidence)) / NormalDist().inv_cdf((1 + confidence) / 2)
-    return value, low, value + max(factor, 1) * (high - value)
+    return verdict, _explain_undecided(claim, interval, runs) if verdict == "undecided" else Reason()
 
 
 def _ratio_to_zero_base(runs: Runs) -> tuple[float, float, float]:
@@ -313,6 +299,8 @@ def _explain_open_interval(claim: Assert, runs: Runs, relative_width: float) -> 
     `relative_width` is the length of its bounded side, divided by the distance from the value to the limit.
     """
     n = len(runs.values)
+    if runs.has_unbounded_tail:
+        return Reason(limits.UNBOUNDED_TAIL.text)
     if runs.column.get("kind") != "quantile":
         ratio = claim.what == "ratio"
         return _advise_more_reps(
