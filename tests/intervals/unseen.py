@@ -55,8 +55,9 @@ def commit(**changes: object) -> Case:
 
 CASES = {
     "one message in 10 000 is lost": commit(),
-    "the same with random delays": commit(delay="exponential(1ms)"),
-    "the same with a timeout of 30 s": commit(timeout=30),
+    "one in 1000": commit(loss=0.001),
+    "one in 10 000, with random delays": commit(delay="exponential(1ms)"),
+    "one in 10 000, with a timeout of 30 s": commit(timeout=30),
     "lognormal, scv 50, 30 % load": lognormal(50, 0.3, jobs=10_000),
     "the same with 5 repetitions": lognormal(50, 0.3, jobs=10_000, reps=5),
     "lognormal, scv 8, 30 % load, 1000 jobs": lognormal(8, 0.3, jobs=1000),

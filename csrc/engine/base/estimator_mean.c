@@ -136,8 +136,10 @@ double dlab_mean_margin(double se, double skewness, double ahead, double behind,
 
 /* Raise the upper limit for a tail. Each of its factors gives a limit, and the lower one is taken: the margin
  * is huge after a run has met a large value, and the factor on the mean is too large for a quantity that
- * hardly depends on the tail. */
-static dlab_interval allow_for_tail(dlab_interval v, const dlab_quantity_range *range)
+ * hardly depends on the tail. If all `values` can have escaped a mishap, the rule of three bounds the share
+ * of those that it delays. */
+static dlab_interval allow_for_tail(dlab_interval v, double values, const dlab_quantity_range *range,
+                                    double confidence)
 {
     const dlab_tail *tail = &range->tail;
     if (range->variation == DLAB_CANNOT_VARY) return v;
@@ -147,7 +149,8 @@ static dlab_interval allow_for_tail(dlab_interval v, const dlab_quantity_range *
         const double by_margin = v.mean + tail->error_factor * (v.high - v.mean);
         v.high = fmax(v.high, fmin(by_margin, v.mean + (tail->mean_factor - 1) * fabs(v.mean)));
     }
-    v.high += tail->delay;
+    if (tail->delay > 0 && exp(-tail->mishap * values) > (1 - confidence) / 2)
+        v.high += tail->delay * dlab_zero_bound(values, confidence);
     return v;
 }
 
@@ -205,6 +208,7 @@ dlab_interval dlab_estimate_mean(const double *num, const double *den, size_t n,
         return v;
     }
     const double count = (double)n, above = v.mean - range->min, below = range->max - v.mean;
+    const double values = fmax(weight * count, runs);
     if (v.se <= 1e-14 * fabs(v.mean)) {
         for (size_t i = 0; i < n && influence != NULL; i++) influence[i] = 0;
         v = (dlab_interval){ v.mean, v.mean, v.mean, 0, v.n };
@@ -213,7 +217,7 @@ dlab_interval dlab_estimate_mean(const double *num, const double *den, size_t n,
             v = bound_by_pieces(v, runs * range->pieces, level->confidence);
         if (runs < 2 && range->variation != DLAB_CANNOT_VARY)
             v = (dlab_interval){ v.mean, range->min, range->max, NAN, v.n };
-        return dlab_interval_cut(allow_for_tail(v, range), range->min, range->max);
+        return dlab_interval_cut(allow_for_tail(v, values, range, level->confidence), range->min, range->max);
     }
     /* Only runs that measured something tell how much they scatter. */
     (void)dlab_level_t(level, fmax(runs - 1, 1));
@@ -221,7 +225,7 @@ dlab_interval dlab_estimate_mean(const double *num, const double *den, size_t n,
     const double skewness = n > 2 ? cubes / (count * (count - 1) * (count - 2)) / (error * error * error) : 0;
     v.low = v.mean - dlab_mean_margin(v.se, -skewness, above, below, level);
     v.high = v.mean + dlab_mean_margin(v.se, skewness, below, above, level);
-    v = allow_for_tail(v, range);
+    v = allow_for_tail(v, values, range, level->confidence);
     if (has_pieces(range)) v = allow_for_clusters(v, num, den, n, range->pieces, level->confidence);
     if (dlab_misses_an_upset(range) ||
         (range->variation == DLAB_RANDOM_FAULTS && dlab_nearly_all_agree(num, den, n, range)))

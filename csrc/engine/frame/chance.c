@@ -137,7 +137,6 @@ typedef struct tail_search {
     dlab_run_counts counts;
     double confidence;
     dlab_tail tail;
-    bool can_miss_mishaps;
     double longest_timer;
     const dlab_distribution *last; /* the rows of a table often repeat a distribution */
     const dlab_pool *last_pool;
@@ -157,13 +156,11 @@ static void add_distribution(tail_search *search, const dlab_field *f, const cha
     search->tail.error_factor = fmax(search->tail.error_factor, own.error_factor);
 }
 
-/* Each value has at least one chance of a mishap, so all escape it with probability exp(-p values) at most.
- * A mishap that happens in every run, to whichever message, is part of the scatter that the runs show. */
-static bool can_be_missed(const tail_search *search, double probability)
+/* A mishap that happens in every run, to whichever message, is part of the scatter that the runs show. */
+static void add_mishap(tail_search *search, double probability)
 {
-    const dlab_run_counts *counts = &search->counts;
-    return exp(-probability * counts->values) > (1 - search->confidence) / 2 &&
-           probability * counts->things < counts->runs;
+    if (probability * search->counts.things >= search->counts.runs) return;
+    search->tail.mishap = search->tail.mishap > 0 ? fmin(search->tail.mishap, probability) : probability;
 }
 
 static void find_tail(const dlab_field *f, const char *row, const dlab_pool *pool, void *data)
@@ -173,7 +170,7 @@ static void find_tail(const dlab_field *f, const char *row, const dlab_pool *poo
     if (f->type == DLAB_DISTRIBUTION) {
         add_distribution(search, f, row, pool);
     } else if (share > 0) {
-        search->can_miss_mishaps |= ends_in(f->name, mishaps) && can_be_missed(search, share);
+        if (ends_in(f->name, mishaps)) add_mishap(search, share);
     } else if (f->unit != NULL && strcmp(f->unit, "s") == 0 && ends_in(f->name, timers)) {
         const double timer = dlab_field_number(f, row);
         if (isfinite(timer)) search->longest_timer = fmax(search->longest_timer, timer);
@@ -186,8 +183,7 @@ dlab_tail dlab_tail_of_point(const dlab_model *model, const void *params, const 
     tail_search search = { .counts = counts, .confidence = confidence };
     if (counts.runs < 2) return search.tail;
     visit_settings(model->params, params, pool, find_tail, &search);
-    if (search.can_miss_mishaps)
-        search.tail.delay = search.longest_timer * dlab_zero_bound(counts.values, confidence);
+    if (search.tail.mishap > 0) search.tail.delay = search.longest_timer;
     return search.tail;
 }
 

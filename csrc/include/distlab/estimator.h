@@ -33,7 +33,8 @@ typedef enum dlab_variation {
 typedef struct dlab_tail {
     double mean_factor;  /* the truth is at most this multiple of the estimate; infinite: no bound is known */
     double error_factor; /* nor is it further above than this multiple of the usual margin */
-    double delay;        /* except for this amount */
+    double mishap;       /* each value is delayed with at least this probability, as by a lost message */
+    double delay;        /* by about this time at most */
 } dlab_tail;
 
 /* What is known of a quantity before it is measured. */

@@ -33,7 +33,7 @@ from distlab._inputs.design import axis
 from distlab._inputs.model import find
 from distlab._inputs.of_preset import of_setup
 from distlab._inputs.setup import appended, read
-from distlab._outputs import merged, omitted, tails
+from distlab._outputs import limits, merged, omitted
 from distlab._outputs.results import Sweep
 from distlab._studies.whatif import assertion, judged, rule, steady
 from distlab._studies.whatif.study import Variants
@@ -487,7 +487,7 @@ def _check_bound(
     if drift and case.lengthened and _outlasts_drift(condition, interval, side.value, treated):
         drift = None
     runs = runs._replace(samples=judged.count(treated, runs.column, 0), drift=drift, endless=endless)
-    runs = runs._replace(heavy=tails.heavy(treated, runs.column))
+    runs = runs._replace(has_unbounded_tail=limits.has_unbounded_tail(treated, runs.column, 0))
     if drift or runs.base_drift:
         runs = runs._replace(length=judged.length(*read(subject)[:2]))
     verdict, reason = rule.check(condition, interval, runs)

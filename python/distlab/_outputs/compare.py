@@ -70,7 +70,6 @@ class Comparison(Stored, Explainable):
 
     _trials: frozenset[str] = frozenset()  # ratios that count at most one case in each run
     _sweeps: tuple = ()  # those that were compared; not in pickles
-    _random_faults = False
     _kept: dict | None = None  # in a pickle instead: what `_estimates` gives for each column
     model: Model
     origin: Origin | None = None
@@ -186,7 +185,6 @@ class Comparison(Stored, Explainable):
 
     def _of(self, *sweeps):
         self._sweeps = sweeps
-        self._random_faults = any(limits.has_random_faults(one, self.model.main_column) for one in sweeps)
         baseline, variants = self._sides("", lambda sweep, _: np.arange(sweep.points).reshape(sweep.shape))
         self._value_warnings = compared_warnings.number_by_value(sweeps, np.append(baseline, variants))
         self.warnings = compared_warnings.number_by_difference(
@@ -257,19 +255,6 @@ class Comparison(Stored, Explainable):
             return self._sides(name, lambda sweep, _: merged.sides(sweep, name, self.confidence))
         return (self._kept or {}).get(name)
 
-    def _unchanged(self) -> np.ndarray:
-        """Where a variant has changed no column of any run, and no random fault could: shape ``shape``."""
-        if "unchanged" not in self._cache:
-            same = np.full(self.shape, self.paired and not self._random_faults)
-            for name in self._a.dtype.names:
-                if not same.any():
-                    break
-                a, b = self._a[name], self._b[name]
-                missing = np.isnan(a + b) if name in self.model.counters else np.isnan(a) & np.isnan(b)
-                same &= ((a == b) | missing).all(axis=-1)
-            self._cache["unchanged"] = same
-        return self._cache["unchanged"]
-
     def _intervals(self, what, name, point):
         """Mean, low, high, se and n: shape (*shape, 5)."""
         estimates = self._estimates(name)
@@ -278,11 +263,10 @@ class Comparison(Stored, Explainable):
         within = self.model._range(name)
         within = within._replace(outcome=within.outcome or name in self._trials)
         out, level, points = [], self.confidence, point.reshape(-1).tolist()
-        for x, y, at, same in zip(a, b.reshape(-1, b.shape[-1]), points, self._unchanged().flat, strict=True):
+        for x, y, at in zip(a, b.reshape(-1, b.shape[-1]), points, strict=True):
             if estimates:
                 sides = intervals.Side.of(x), intervals.Side.of(y)
-                about = within._replace(varies=False) if same else within
-                out.append(intervals.between(what, *sides, about, level, paired=self.paired))
+                out.append(intervals.between(what, *sides, within, level, paired=self.paired))
             else:
                 out.append(intervals.contrast(what, x, y, within, level, paired=self.paired, point=at))
         return np.array(out, np.float64).reshape(*self.shape, len(STATS))

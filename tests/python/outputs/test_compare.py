@@ -53,8 +53,9 @@ def test_pairs_are_sharper_than_no_pairs(sweep):
     assert wide["mean"] == pytest.approx(paired["mean"])
     same = dl.sweep(STATION, deadline=["1s", "2s"], jobs=500, reps=5)
     zero = dl.compare(same, over="deadline").difference("latency_mean")
-    assert zero["mean"] == [0] and zero["low"] == [0] and zero["high"] == [0]
-    assert dl.compare(same, over="deadline", paired=False).difference("latency_mean")["high"] > 0
+    assert zero["mean"] == [0] and zero["se"] == [0] and zero["low"] == -zero["high"]
+    unpaired = dl.compare(same, over="deadline", paired=False).difference("latency_mean")
+    assert unpaired["high"] > zero["high"] > 0  # five equal pairs do not prove that all are equal
 
 
 def test_independent_points_are_compared_unpaired():

@@ -219,6 +219,7 @@ static const dlab_when varying[] = {
     /* Perfect wall clocks can give a cause and its effect the same timestamp, but never reverse them. */
     DLAB_WHEN("reversed", "scheme != wall or skew or drift or jump or faults or bug != none"),
     DLAB_WHEN("refused", "max_offset"),
+    DLAB_WHEN("bytes_per_message", "scheme = vector"),
     DLAB_WHEN("false_siblings lost_writes", "siblings_policy = vv|vv_shared or bug != none"),
     DLAB_WHEN_END,
 };

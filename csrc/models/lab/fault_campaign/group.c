@@ -94,7 +94,9 @@ int dlab_campaign_group_estimate(dlab_campaign_group *g, dlab_level *level, dlab
     };
     const dlab_tail tail =
         dlab_tail_of_point(s->model, s->ready.row, &s->ready.pool, g->counts, level->confidence);
-    range.tail = dlab_tail_of_column(tail, &g->metric->field, &g->metric->column);
+    dlab_field named = g->metric->field;
+    named.name = g->metric->name.text;
+    range.tail = dlab_tail_of_column(tail, &named, &g->metric->column);
     if (range.variation != DLAB_CANNOT_VARY)
         range.variation = dlab_metric_variation(s->model, metric, s->ready.row, &s->ready.pool, facts);
     if (dlab_rows_reserve(&g->influence, n, g->arena.memory, err)) return err->code;

@@ -110,6 +110,7 @@ static const dlab_when varying[] = {
     DLAB_WHEN("rejected_versions unreadable_pairs wrong_pairs safe_orders",
               "schema_change = random and not changes"),
     DLAB_WHEN("failed_lookups", "registry_outage or faults"),
+    DLAB_WHEN_NEVER("orders"),
     DLAB_WHEN_END,
 };
 

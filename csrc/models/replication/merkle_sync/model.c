@@ -213,6 +213,7 @@ static const dlab_guarantee guarantees[] = {
 static const dlab_when varying[] = {
     DLAB_WHEN("still_different", "method = bloom or bug != none"),
     DLAB_WHEN("round_trips", "method = iblt or bug != none"),
+    DLAB_WHEN_NEVER("hash_time"),
     DLAB_WHEN_END,
 };
 
