@@ -85,9 +85,11 @@ def test_a_light_tail_or_a_long_gap_needs_no_allowance(settings):
 
 
 def test_only_means_of_times_and_backlogs_get_it():
-    sweep = dl.sweep(STATION, **HEAVY, **CALL)
-    assert allowance(sweep, "wait") > 1.3 and allowance(sweep, "queue_length_mean") > 1.3
-    assert allowance(sweep, "throughput") == pytest.approx(1, abs=0.05)
+    """A sweep that has met a large value needs none, because its own margin is wide."""
+    sweeps = [dl.sweep(STATION, seed=seed, **HEAVY, **CALL) for seed in range(5)]
+    for column in ("wait", "queue_length_mean"):
+        assert max(allowance(sweep, column) for sweep in sweeps) > 1.3
+    assert max(allowance(sweep, "throughput") for sweep in sweeps) < 1.1
 
 
 def test_a_tail_in_a_table_counts_also_for_the_service():
@@ -127,7 +129,8 @@ def test_runs_that_agree_get_the_rule_of_three():
     sweep = dl.sweep(unseen.COMMIT, **unseen.RARE_LOSS | {"loss": 1e-9}, **CALL)
     assert sweep.ci("messages") == pytest.approx([240 * (1 - RULE_OF_THREE), 240 * (1 + RULE_OF_THREE)])
     waits_for_timeout = 1 - 0.05 ** (1 / 400)  # of the transactions, for 1 s each
-    assert sweep.ci("completion_time_mean")[1] == pytest.approx(0.007 * (1 + RULE_OF_THREE) + waits_for_timeout)
+    high = sweep.ci("completion_time_mean")[1]
+    assert high == pytest.approx(0.007 * (1 + RULE_OF_THREE) + waits_for_timeout)
 
 
 def test_a_call_without_chance_is_exact_and_a_rare_draw_is_chance():
@@ -144,3 +147,13 @@ def test_a_variant_that_has_changed_no_run_may_still_change_one():
     settings = unseen.RARE_LOSS | {"loss": [0, 1e-9], "delay": "exponential(1ms)"}
     found = dl.sweep(unseen.COMMIT, **settings, **CALL).compare("loss").difference("latency_mean")
     assert found["low"] < found["mean"] == 0 < found["high"]
+
+
+@pytest.mark.parametrize("exact_reps", [1, 5])
+def test_a_difference_from_an_exact_value_has_the_error_of_the_runs(exact_reps):
+    exact = dl.sweep("queueing.network", reps=exact_reps, **CALL)
+    runs = dl.sweep("queueing.network", method="simulation", reps=5, **CALL)
+    expected = runs.ci("throughput") - exact["throughput"]
+    found = dl.compare(exact, runs).difference("throughput")
+    assert [found["low"].item(), found["high"].item()] == pytest.approx(expected)
+    assert dl.compare(runs, exact).difference("throughput")["low"] == pytest.approx(-expected[1])

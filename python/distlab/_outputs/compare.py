@@ -106,7 +106,7 @@ class Comparison(Stored, Explainable):
 
     def __getstate__(self):
         state = {name: value for name, value in super().__getstate__().items() if name != "_sweeps"}
-        if self._sweeps and not self.model.exact:
+        if self._sweeps and not self._is_exact:
             state["_kept"] = {name: self._estimates(name) for name in self.model.columns.names}
         if self.model._summary:
             state["_design_table"] = self._tabulate_designs(PICKLED_ROWS)
@@ -240,9 +240,14 @@ class Comparison(Stored, Explainable):
         if (what, name) not in self._cache:
             with np.errstate(divide="ignore", invalid="ignore"):
                 point = value / base if what == "ratio" else value - base
-            out = self._exact(point) if self.model.exact else self._intervals(what, name, point)
+            out = self._exact(point) if self._is_exact else self._intervals(what, name, point)
             self._cache[what, name] = {s: out[..., i] for i, s in enumerate(STATS)}
         return {k: v.copy() for k, v in self._cache[what, name].items()}
+
+    @property
+    def _is_exact(self) -> bool:
+        """Whether both sides are exact. A pickle has estimates only if one is not."""
+        return self.model.exact and not self._kept and all(sweep.model.exact for sweep in self._sweeps)
 
     def _exact(self, point):
         """Intervals of width 0 for exact models: shape (*shape, 5)."""
@@ -252,8 +257,16 @@ class Comparison(Stored, Explainable):
     def _estimates(self, name):
         """The baseline and the variants as ``merged.sides`` gives them; None if a pickle lacks them."""
         if self._sweeps or "." in name:
-            return self._sides(name, lambda sweep, _: merged.sides(sweep, name, self.confidence))
+            return self._sides(name, self._side_of)
         return (self._kept or {}).get(name)
+
+    def _side_of(self, sweep: Sweep, name: str) -> np.ndarray:
+        """Return ``merged.sides``. An exact value counts as runs that agree; an interval needs two."""
+        sides = merged.sides(sweep, name, self.confidence)
+        if not sweep.model.exact:
+            return sides
+        influences = np.zeros((*sweep.shape, max(sweep.reps, 2)))
+        return np.concatenate([np.repeat(sides[..., :1], 4, axis=-1), influences], axis=-1)
 
     def _intervals(self, what, name, point):
         """Mean, low, high, se and n: shape (*shape, 5)."""

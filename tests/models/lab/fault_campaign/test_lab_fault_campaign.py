@@ -150,7 +150,7 @@ def test_verdicts():
         "fault=faults+=(kind=crash, node=0, time=1000)": "untested",
         "fault=timeout=1ms, tolerance=1": "inconclusive",  # no reply has a latency
     }
-    subject = f"{GRAPH}(jobs=20, service=10ms, workers=20)"
+    subject = f"{GRAPH}(jobs=20, service=10ms, workers=20, interarrival=constant(1))"
     found = verdicts(
         subject=subject, fault="service=15ms", metric="latency_mean", experiments="; ".join(expected)
     )
