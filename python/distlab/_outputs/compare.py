@@ -72,7 +72,6 @@ class Comparison(Stored, Explainable):
 
     _trials: frozenset[str] = frozenset()  # ratios that count at most one case in each run
     _sweeps: tuple = ()  # those that were compared; not in pickles
-    _random_faults = False
     _kept: dict | None = None  # in a pickle instead: what `_estimates` gives for each column
     _kept_with_failures: dict | None = None  # and what `_sides_with_failures` gives
     _bounds = unanswered.NO_BOUNDS  # those of the what-if that this comparison belongs to
@@ -111,7 +110,7 @@ class Comparison(Stored, Explainable):
 
     def __getstate__(self):
         state = {name: value for name, value in super().__getstate__().items() if name != "_sweeps"}
-        if self._sweeps and not self.model.exact:
+        if self._sweeps and not self._is_exact:
             state["_kept"] = {name: self._estimates(name) for name in self.model.columns.names}
         if self._sweeps:
             state["_kept_with_failures"] = {
@@ -193,7 +192,6 @@ class Comparison(Stored, Explainable):
 
     def _of(self, *sweeps):
         self._sweeps = sweeps
-        self._random_faults = any(limits.has_random_faults(one, self.model.main_column) for one in sweeps)
         baseline, variants = self._sides("", lambda sweep, _: np.arange(sweep.points).reshape(sweep.shape))
         self._value_warnings = compared_warnings.number_by_value(sweeps, np.append(baseline, variants))
         self.warnings = compared_warnings.number_by_difference(
@@ -257,7 +255,7 @@ class Comparison(Stored, Explainable):
             with np.errstate(divide="ignore", invalid="ignore"):
                 point = value / base if what == "ratio" else value - base
             self._cache[what, name] = (
-                self._exact(point) if self.model.exact else self._intervals(what, name, point)
+                self._exact(point) if self._is_exact else self._intervals(what, name, point)
             )
         return self._cache[what, name]
 
@@ -286,6 +284,11 @@ class Comparison(Stored, Explainable):
             )
         return out
 
+    @property
+    def _is_exact(self) -> bool:
+        """Whether both sides are exact. A pickle has estimates only if one is not."""
+        return self.model.exact and not self._kept and all(sweep.model.exact for sweep in self._sweeps)
+
     def _exact(self, point):
         """Intervals of width 0 for exact models: shape (*shape, 5)."""
         known = np.where(np.isnan(point), np.nan, 0.0)
@@ -294,21 +297,16 @@ class Comparison(Stored, Explainable):
     def _estimates(self, name):
         """The baseline and the variants as ``merged.sides`` gives them; None if a pickle lacks them."""
         if self._sweeps or "." in name:
-            return self._sides(name, lambda sweep, _: merged.sides(sweep, name, self.confidence))
+            return self._sides(name, self._side_of)
         return (self._kept or {}).get(name)
 
-    def _unchanged(self) -> np.ndarray:
-        """Where a variant has changed no column of any run, and no random fault could: shape ``shape``."""
-        if "unchanged" not in self._cache:
-            same = np.full(self.shape, self.paired and not self._random_faults)
-            for name in self._a.dtype.names:
-                if not same.any():
-                    break
-                a, b = self._a[name], self._b[name]
-                missing = np.isnan(a + b) if name in self.model.counters else np.isnan(a) & np.isnan(b)
-                same &= ((a == b) | missing).all(axis=-1)
-            self._cache["unchanged"] = same
-        return self._cache["unchanged"]
+    def _side_of(self, sweep: Sweep, name: str) -> np.ndarray:
+        """Return ``merged.sides``. An exact value counts as runs that agree; an interval needs two."""
+        sides = merged.sides(sweep, name, self.confidence)
+        if not sweep.model.exact:
+            return sides
+        influences = np.zeros((*sweep.shape, max(sweep.reps, 2)))
+        return np.concatenate([np.repeat(sides[..., :1], 4, axis=-1), influences], axis=-1)
 
     def _intervals(self, what, name, point):
         """Mean, low, high, se and n: shape (*shape, 5)."""
@@ -318,11 +316,10 @@ class Comparison(Stored, Explainable):
         within = self.model._range(name)
         within = within._replace(outcome=within.outcome or name in self._trials)
         out, level, points = [], self.confidence, point.reshape(-1).tolist()
-        for x, y, at, same in zip(a, b.reshape(-1, b.shape[-1]), points, self._unchanged().flat, strict=True):
+        for x, y, at in zip(a, b.reshape(-1, b.shape[-1]), points, strict=True):
             if estimates:
                 sides = intervals.Side.of(x), intervals.Side.of(y)
-                about = within._replace(varies=False) if same else within
-                out.append(intervals.between(what, *sides, about, level, paired=self.paired))
+                out.append(intervals.between(what, *sides, within, level, paired=self.paired))
             else:
                 out.append(intervals.contrast(what, x, y, within, level, paired=self.paired, point=at))
         return np.array(out, np.float64).reshape(*self.shape, len(STATS))
