@@ -50,6 +50,23 @@ public class Clients {
         producers.get(w[1]).partitionsFor(w[1]);
     }
 
+    // prefer TOPIC: until the first replica of each partition leads it
+    static void prefer(String[] w) throws Exception {
+        while (!admin.describeTopics(List.of(w[1])).allTopicNames().get().get(w[1]).partitions().stream()
+                        .allMatch(p -> p.replicas().get(0).equals(p.leader()))) {
+            admin.electLeaders(ElectionType.PREFERRED, null).partitions().get();
+            Thread.sleep(500);
+        }
+    }
+
+    // touch TOPIC: write to each partition, and wait until all have answered
+    static void touch(String[] w) {
+        var producer = producers.get(w[1]);
+        for (var info : producer.partitionsFor(w[1]))
+            producer.send(new ProducerRecord<>(w[1], info.partition(), null, new byte[4]));
+        producer.flush();
+    }
+
     // produce TOPIC SECONDS RATE: Poisson arrivals of numbered records with 1000 keys
     static void produce(String[] w) throws Exception {
         Random random = new Random();
@@ -124,6 +141,8 @@ public class Clients {
                 case "topic" -> topic(w);
                 case "delete" -> admin.deleteTopics(List.of(w[1])).all().get();
                 case "connect" -> connect(w);
+                case "prefer" -> prefer(w);
+                case "touch" -> touch(w);
                 case "produce" -> produce(w);
                 case "read" -> read(w);
                 case "consume" -> consume(w);

@@ -8,7 +8,7 @@ import zipfile
 from real import programs
 from real.experiment import System
 from real.lab import Lab
-from real.systems.kafka import assignors, groups, stress, writes
+from real.systems.kafka import assignors, failover, groups, stress, writes
 
 
 def version(lab: Lab) -> str:
@@ -19,4 +19,5 @@ def version(lab: Lab) -> str:
 
 
 EXPERIMENTS = {"assignors": assignors.EXPERIMENT, **writes.EXPERIMENTS, "group": groups.EXPERIMENT}
-SYSTEM = System("Kafka", ("java", "kafka"), version, EXPERIMENTS | stress.EXPERIMENTS)
+EXPERIMENTS |= {**stress.EXPERIMENTS, "failover": failover.EXPERIMENT}
+SYSTEM = System("Kafka", ("java", "kafka"), version, EXPERIMENTS)

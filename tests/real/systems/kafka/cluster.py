@@ -158,10 +158,11 @@ class Cluster:
 
     Hold `lock` to cause a failure.
     Clients connect directly through `servers`, or through relays that break requests with `flaky_servers`.
+    All nodes get `settings`. Without `relayed`, they reach each other directly.
     """
 
-    def __init__(self, lab: Lab) -> None:
-        self.lab, self.lock = lab, threading.Lock()
+    def __init__(self, lab: Lab, settings: Mapping[str, object], relayed: bool) -> None:
+        self.lab, self.lock, self.relayed = lab, threading.Lock(), relayed
         self.heal()
         self.java = java(lab, "kafka", "Clients.java")
         ports = {n: {name: free_port() for name in ("INNER", "CLIENT", "FLAKY")} for n in BROKERS}
@@ -180,7 +181,7 @@ class Cluster:
             for key, listeners in (("listeners", bound), ("advertised.listeners", told[n])):
                 own[key] = ",".join(f"{name}://{HOST}:{port}" for name, port in listeners.items())
             (lab.folder / f"{n}.properties").write_text(
-                "".join(f"{k}={v}\n" for k, v in (EVERY_NODE | own).items())
+                "".join(f"{k}={v}\n" for k, v in {**EVERY_NODE, **settings, **own}.items())
             )
         lab.run(
             *self.java,
@@ -197,7 +198,7 @@ class Cluster:
         self.driver = self.new_driver(lab)
 
     def _advertised(self, node: int, listener: str, port: int) -> int:
-        if listener == "CLIENT":
+        if listener == "CLIENT" or not self.relayed:
             return port
         if listener == "FLAKY":
             return FlakyRelay(self.lab, port).port
@@ -236,16 +237,16 @@ class Cluster:
         return driver
 
 
-def _start(lab: Lab) -> Cluster:
+def start(lab: Lab, settings: Mapping[str, object], relayed: bool) -> Cluster:
     """A JVM binds its ports many seconds after they were found free, so a start can fail. Try twice."""
     first = lab.part()
     try:
-        return Cluster(first)
+        return Cluster(first, settings, relayed)
     except NotReady as error:
         print(f"starting Kafka again after this:\n{error}", file=sys.stderr)
         first.close()
-    return Cluster(lab.part())
+    return Cluster(lab.part(), settings, relayed)
 
 
 def cluster_of(lab: Lab) -> Cluster:
-    return lab.shared("cluster", _start)
+    return lab.shared("cluster", lambda own: start(own, {}, relayed=True))
