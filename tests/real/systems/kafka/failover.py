@@ -72,7 +72,7 @@ EXPERIMENT = Experiment(
     },
     measure,
     settings=(),
-    new=[{"partitions": count} for count in (12, 1200, 3000)],
+    new=[{"partitions": count} for count in (12, 400, 1200)],
     preset=preset,
     reps=5,
 )
