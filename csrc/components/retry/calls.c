@@ -9,7 +9,8 @@
 enum { CLOSED, TRYING, WAITING };
 
 typedef struct call {
-    int64_t began_ns, sent_ns, wait_ns;
+    int64_t began_ns, sent_ns;
+    int64_t wait_ns, next_wait_ns; /* before the latest attempt, and after it */
     uint32_t attempt, caller, state;
 } call;
 
@@ -66,6 +67,7 @@ void dlab_retry_call_begin_own(dlab_retry_calls *calls, size_t id, uint32_t call
     call *c = &calls->rows[id];
     const bool is_new = c->state == CLOSED;
     if (is_new) *c = (call){ .began_ns = now, .caller = caller };
+    if (c->state == WAITING) c->wait_ns = c->next_wait_ns;
     if (c->state == TRYING && attempt > c->attempt) c->wait_ns = 0;
     c->sent_ns = now;
     change(calls, c, TRYING, attempt);
@@ -99,9 +101,9 @@ int64_t dlab_retry_call_ask(dlab_retry_calls *calls, size_t id, dlab_retry_input
     call *c = open_call(calls, id);
     if (c == NULL) return -1;
     change(calls, c, TRYING, inputs->attempt);
-    c->wait_ns = dlab_retrier_ask(&calls->retriers[c->caller], inputs, rng);
-    c->state = c->wait_ns < 0 ? CLOSED : WAITING;
-    return c->wait_ns;
+    c->next_wait_ns = dlab_retrier_ask(&calls->retriers[c->caller], inputs, rng);
+    c->state = c->next_wait_ns < 0 ? CLOSED : WAITING;
+    return c->next_wait_ns;
 }
 
 int64_t dlab_retry_call_end(dlab_retry_calls *calls, size_t id, int32_t error, int64_t now)
