@@ -17,6 +17,10 @@ KILL_AT, DURATION = 2, 9  # s
 SESSION = {"broker.session.timeout.ms": 3000}
 HEARTBEAT = {"broker.heartbeat.interval.ms": 200}
 PRODUCER = {"retry.backoff.ms": 100, "retry.backoff.max.ms": 100}
+OFFSET = (
+    "The model's time per partition was fitted to the rise from 12 to 1200 partitions. With this short "
+    "session, Kafka takes another 1.3 s at every size, for which the cause is not known."
+)
 
 
 def preset(partitions: int) -> dl.Preset:
@@ -67,8 +71,8 @@ EXPERIMENT = Experiment(
     producer retries every 0.1 s. The repetitions are {KILLS} kills.""",
     MODEL,
     {
-        "latency_max": Figure("Longest wait for an acknowledgement", "s", "latency_max"),
-        "latency_mean": Figure("Mean wait for an acknowledgement", "s", "latency_mean"),
+        "latency_max": Figure("Longest wait for an acknowledgement", "s", "latency_max", difference=OFFSET),
+        "latency_mean": Figure("Mean wait for an acknowledgement", "s", "latency_mean", difference=OFFSET),
     },
     measure,
     settings=(),
