@@ -7,17 +7,11 @@ import distlab as dl
 pytestmark = pytest.mark.filterwarnings("error:.*(measured time ends|too low|biases)")
 
 STORE, RAFT, ELECTION = "replication.leader_follower_store", "consensus.raft", "consensus.leader_election"
-LOG, REGIONS, COMMIT = "messaging.partitioned_log", "replication.multi_region", "transactions.atomic_commit"
+REGIONS = "replication.multi_region"
 SHARDS = "sharding.partitioned_store"
 QUICK = {"failover_timeout": 1, "heartbeat_interval": 0.1, "op_timeout": 0.2, "write_rate": 30, "reads": 0}
 STUCK = {"failover_success": 0, "manual_failover": 100, "outage": 1000, "clients": 30, "client_pace": 10}
-HOT = {"consumers": 4, "partitions": 4, "arrival_rate": 30, "service": "100ms", "duration": 30}
-HOT_ROW = {"group_plan": "time=0, change=hot_partition, target=0, value=0.8"}
-BLOCKED = {"isolation": "read_committed", "transaction_interval": 0.1, "arrival_rate": 100, "heal_time": 0}
 WAITING = [
-    ("messaging.event_store", {}, "latency_mean", "commands", 1000, 6000),
-    ("messaging.outbox_relay", {}, "publish_latency_mean", "events", 200, 1200),
-    ("messaging.stream_processor", {"window_size": 1, "watermark_lag": 0}, "latency_mean", "duration", 4, 12),
     ("queueing.quantile_pipeline", {}, "latency_mean", "jobs", 200, 1200),
 ]
 
@@ -34,11 +28,7 @@ CASES = [
     (RAFT, {"leader_crash": 3}, "unavailability", "duration", 3.05, 5),
     (ELECTION, {"algorithm": "lease", "ttl": 90}, "unavailability", "duration", 60, 200),
     (REGIONS, STUCK, "downtime", "duration", 130, 400),
-    (LOG, HOT | HOT_ROW, "consumer_wait_mean", "heal_time", 5, 100),
-    (LOG, HOT | {"keys": 1, "partitioner": "key"}, "consumer_wait_mean", "heal_time", 5, 100),
-    (LOG, BLOCKED | {"faults": "kind=crash, node=0, at=3.05"}, "longest_block", "duration", 5, 60),
     (SHARDS, {"faults": "kind=pause, node=0, at=1, lasts=10"}, "latency_mean", "duration", 2, 12),
-    (COMMIT, {"crash_step": "log_commit", "transaction_count": 1}, "lock_time_mean", "drain_limit", 10, 400),
     *[
         (model, {"faults": f"kind={kind}, node=0, at=1, lasts=10"} | more, *rest)
         for kind in ("pause", "crash")
@@ -50,7 +40,7 @@ CASES = [
 @pytest.mark.parametrize(("model", "params", "metric", "length", "short", "long"), CASES)
 @pytest.mark.may_warn("event: still open when a run ended")
 def test_only_the_short_run_warns(model, params, metric, length, short, long):
-    named = metric.removeprefix("publish_").removesuffix("_mean")
+    named = metric.removesuffix("_mean")
     with pytest.warns(dl.DistlabWarning, match=f" ends .* so .*{named}"):
         cut = dl.run(model, **params, **{length: short}, seed=1)
     assert cut[metric] < 0.8 * dl.run(model, **params, **{length: long}, seed=1)[metric]

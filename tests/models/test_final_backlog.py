@@ -19,16 +19,7 @@ class Case(NamedTuple):
     time: str  # a histogram that lacks the unfinished work
 
 
-BATCH = {"consumers": 8, "initial_messages": 8, "arrival_rate": 0, "service": "10min", "prefetch": 4}
-SLOW_CONSUMER = {"partitions": 3, "consumers": 1, "service": "65s", "poll_records": 1, "arrival_rate": 0.02}
-SLOW_STEPS = {"step_time": "exponential(5h)", "timeout": None, "duration": 1.5}
 CASES = {
-    "messaging.queue": Case(BATCH | {"visibility_timeout": None}, "heal_time", "1h", "latency"),
-    "messaging.partitioned_log": Case(SLOW_CONSUMER | {"duration": "2h"}, "heal_time", "2h", "end_to_end"),
-    "messaging.outbox_relay": Case(
-        {"events": 20, "sink_time": "60s", "drain_limit": "100s"}, "drain_limit", "1h", "sink_latency"
-    ),
-    "transactions.saga": Case(SLOW_STEPS, "drain_limit", "100d", "latency"),
     "replication.multi_leader_store": Case({"delay": "40s", "write_rate": 5}, "heal_time", "300s", "lag"),
     "replication.causal_store": Case(
         {"delay": "exponential(20s)", "arrival_rate": 5}, "heal_time", "600s", "visibility"
@@ -66,14 +57,6 @@ def test_unfinished_work_gets_a_warning_whose_advice_helps(model: str) -> None:
     assert long[f"{case.time}_mean"] > short[f"{case.time}_mean"]
 
 
-@pytest.mark.parametrize("model", [name for name in CASES if name.startswith(("messaging", "transactions"))])
-def test_the_count_is_what_the_histogram_lacks(model: str) -> None:
-    case = CASES[model]
-    run = run_quietly(model, **case.settings)
-    unfinished, _, total = list_backlog_warnings(run)[0].sentence.split()[:3]
-    assert int(total) - int(unfinished) == run.histogram(case.time)[1].sum()
-
-
 @pytest.mark.parametrize("model", CASES)
 def test_the_defaults_get_no_warning(model: str) -> None:
     assert not dl.run(model).data.warnings
@@ -83,20 +66,3 @@ def test_the_defaults_get_no_warning(model: str) -> None:
 def test_a_model_without_a_limit_finishes_work_that_outlasts_the_run(model: str) -> None:
     run = run_quietly(model, duration="20s", **DRAINING[model])
     assert run["latency_mean"] >= 100
-
-
-def test_a_sweep_marks_only_the_points_with_a_backlog() -> None:
-    with pytest.warns(dl.DistlabWarning, match="6 of 8 messages were unfinished"):
-        sweep = dl.sweep("messaging.queue", **BATCH | {"prefetch": [1, 4]}, visibility_timeout=None, reps=2)
-    assert [warning.points for warning in sweep.data.warnings] == [(1,)]
-    assert "75 % of the messages have not taken effect" in str(sweep)
-
-
-def test_a_warning_of_overload_is_enough() -> None:
-    run = run_quietly("messaging.queue", service="100s", duration="10s")
-    assert run["never"] > 0.5 and [warning.code for warning in run.data.warnings] == ["overload"]
-
-
-def test_a_warning_about_the_same_parameter_is_enough() -> None:
-    run = run_quietly("messaging.queue", **BATCH | {"consumers": 1, "visibility_timeout": None})
-    assert run["never"] > 0.5 and [warning.subject for warning in run.data.warnings] == ["heal_time"]

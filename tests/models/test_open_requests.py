@@ -10,8 +10,7 @@ import distlab as dl
 pytestmark = pytest.mark.may_warn(
     "event: ends before the leader is replaced", "event: still open when a run ended"
 )
-STORE, RAFT, LOG = "replication.leader_follower_store", "consensus.raft", "messaging.partitioned_log"
-SAGA, COMMIT = "transactions.saga", "transactions.atomic_commit"
+STORE, RAFT = "replication.leader_follower_store", "consensus.raft"
 LOST_LEADER = {"faults": "kind=crash, node=0, at=3", "duration": 6, "write_rate": 100}
 
 
@@ -49,31 +48,11 @@ def test_a_few_stalled_clients_count():
     assert read_counts(thinking, "leaves them out")[0] == 10
 
 
-def test_the_log_names_its_pending_records():
-    run = dl.run(LOG, faults="kind=crash, node=each, at=1", duration=2, heal_time=0)
-    assert read_counts(run, "counts them as failures") == (run.records_pending, run.records_sent)
-
-
-def test_sagas_that_are_under_way_are_named():
-    run = dl.run(SAGA, faults="kind=pause, node=0, at=2")
-    assert read_counts(run, "counts them as failures")[0] == run.unfinished
-
-
-def test_undecided_transactions_are_named():
-    run = dl.run(COMMIT, delay=1, timeout=100, drain_limit=0.001)
-    still_open, transactions = read_counts(run, "counts them as failures")
-    assert run.success_ratio == run.committed / transactions
-    assert still_open == transactions - run.committed - run.aborts
-
-
 @pytest.mark.parametrize(
     ("model", "settings"),
     [
         (STORE, {"duration": 4}),
         (RAFT, {"clients": 500, "client_pace": 1e5, "delay": 0.02, "duration": 2, "warmup": 1}),
-        (LOG, {}),
-        (SAGA, {}),
-        (COMMIT, {}),
     ],
 )
 def test_requests_that_are_normally_in_flight_give_no_warning(model, settings):

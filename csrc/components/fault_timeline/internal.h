@@ -37,8 +37,9 @@ typedef struct node_history {
 struct dlab_fault_timeline {
     dlab_fault_queue queue; /* must come first, because its callbacks get the timeline's address */
     dlab_ctx *ctx;
-    int64_t until; /* ns: all faults end then; INT64_MAX: never */
-    int64_t next;  /* ns: everything before it is worked out; INT64_MAX: there is no more */
+    int64_t until;     /* ns: all faults end then; INT64_MAX: never */
+    int64_t calm_from; /* as in the plan */
+    int64_t next;      /* ns: everything before it is worked out; INT64_MAX: there is no more */
     DLAB_TYPED_ROWS(timeline_entry) entries;
     size_t reached; /* number of entries that some reader has reached */
     node_history *nodes;

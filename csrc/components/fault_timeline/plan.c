@@ -194,6 +194,19 @@ static int check_pauses(dlab_ref faults, dlab_ctx *ctx)
     return DLAB_OK;
 }
 
+/* Queue the beginning or end of a fault, unless it would begin in the calm. A repair still comes then. */
+static int queue_change(void *self, int64_t time, bool ends, uint32_t node, size_t process)
+{
+    const dlab_fault_timeline *timeline = self;
+    const dlab_faults *faults = &timeline->faults;
+    const bool is_calm = timeline->calm_from > 0 && time >= timeline->calm_from;
+    if (is_calm && !ends && process < faults->count) {
+        const dlab_fault_row *row = &faults->rows[faults->processes[process].row];
+        if (row->kind != DLAB_FAULT_REPAIR || row->rate > 0) return DLAB_OK;
+    }
+    return dlab_fault_queue_add(self, time, ends, node, process);
+}
+
 /* Start the fault processes with the timeline as their host, and count those that a cursor may list. */
 static int open_processes(dlab_fault_timeline *timeline, const dlab_timeline_plan *plan)
 {
@@ -203,7 +216,7 @@ static int open_processes(dlab_fault_timeline *timeline, const dlab_timeline_pla
                                    .nodes = (uint32_t)plan->nodes,
                                    .kinds = plan->kinds,
                                    .now = dlab_fault_queue_now,
-                                   .at = dlab_fault_queue_add,
+                                   .at = queue_change,
                                    .strike = record_change,
                                    .node_name = node_group_name,
                                    .works_ahead = true };
@@ -228,6 +241,7 @@ int dlab_timeline_open(dlab_fault_timeline **result, const dlab_timeline_plan *p
     if (timeline == NULL) return ctx->err.code;
     *timeline = (dlab_fault_timeline){ .queue.ctx = ctx,
                                        .ctx = ctx,
+                                       .calm_from = plan->calm_from,
                                        .until = plan->until > 0 ? plan->until : INT64_MAX };
     if ((timeline->nodes = dlab_alloc(ctx, (size_t)plan->nodes, sizeof *timeline->nodes)) == NULL)
         return ctx->err.code;
@@ -238,7 +252,8 @@ int dlab_timeline_open(dlab_fault_timeline **result, const dlab_timeline_plan *p
     if (open_processes(timeline, plan)) return ctx->err.code;
     update_next_time(timeline);
     /* A plan with an end is computed now; any other is computed as far as it is read. */
-    while (plan->until > 0 && timeline->next != INT64_MAX) dlab_timeline_extend(timeline);
+    while ((plan->until > 0 || plan->calm_from > 0) && timeline->next != INT64_MAX)
+        dlab_timeline_extend(timeline);
     if (ctx->err.code == DLAB_OK) *result = timeline;
     return ctx->err.code;
 }

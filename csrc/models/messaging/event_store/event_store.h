@@ -75,7 +75,7 @@ typedef struct dlab_event_store_params {
 
 typedef struct dlab_event_store_metrics {
     dlab_histogram latency, load_latency, replayed;
-    dlab_ratio conflict_fraction, success_ratio;
+    dlab_ratio conflict_fraction, success_ratio, unanswered;
     int64_t conflicts, committed, duplicates, overdrafts, snapshots;
     double storage_bytes;
     dlab_ratio written_bytes;

@@ -97,7 +97,7 @@ const dlab_field dlab_event_store_fields[] = {
     DLAB_FIELD(fields_params, faults,
                DLAB_PLAN_FIELD(
                    "Crashes, pauses and slowness of the nodes `store` (0) and `projection` (from 1). Calls "
-                   "wait for a node that is down, and a crash makes them begin again. Faults end after "
+                   "wait for a node that is down, and a crash makes them begin again. No fault begins after "
                    "commands / command_rate seconds.")),
     DLAB_FIELD(fields_params, interval, DLAB_INTERVAL, .dflt = 0.25, .low = 0.01, .high = 10,
                .group = "Series"),
@@ -117,6 +117,8 @@ const dlab_field dlab_event_store_metric_fields[] = {
                .doc = "Share of attempts that end because the stream has another version."),
     DLAB_FIELD(fields_metrics, success_ratio, DLAB_MEASURED_SHARE, .label = "Successful commands",
                .doc = "Share of commands that succeed."),
+    DLAB_FIELD(fields_metrics, unanswered, DLAB_MEASURED_SHARE, .label = "Unanswered requests",
+               .doc = "Share of commands that get no reply, because the store is down for good."),
     DLAB_FIELD(fields_metrics, conflicts, DLAB_COUNTED, .doc = "Number of attempts that end in a conflict."),
     DLAB_FIELD(fields_metrics, committed, DLAB_COUNTED, .label = "Appended events",
                .doc = "Number of events that the run appends."),

@@ -114,6 +114,7 @@ static const dlab_when varying[] = {
     DLAB_WHEN_ALWAYS("committed"),
     DLAB_WHEN_NEVER("young_interval best_interval"),
     DLAB_WHEN("duplicates", "reply_loss and not deduplicate"),
+    DLAB_WHEN("unanswered", "faults"),
     DLAB_WHEN("overdrafts", "bug != none"),
     DLAB_WHEN("divergent_fraction", "skip_probability"),
     DLAB_WHEN("snapshots", "snapshot_every"),

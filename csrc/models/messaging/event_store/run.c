@@ -110,6 +110,7 @@ static void project(simulation *s, uint32_t key, event *e, const event *before)
         if (k == 0 && s->p->rebuild_in_place && dlab_event_store_ns(s->rebuilt) > visible)
             visible = dlab_event_store_ns(s->rebuilt);
         e->visible_ns[k] = visible;
+        if (visible == DLAB_TIME_MAX && s->timeline != NULL) continue; /* it is down for good */
         dlab_histogram_record(&s->m->lag, visible - now);
         if (!happens(s, SKIP, s->p->skip_probability)) view_of(s, key, k)->balance += e->amount;
     }
@@ -351,12 +352,13 @@ int dlab_event_store_run(const dlab_event_store_params *p, int64_t aggregates_pe
                                       .nodes = 1 + p->projections,
                                       .kinds = DLAB_KINDS_NODE,
                                       .names = nodes,
-                                      .until = dlab_timeline_until(dlab_event_store_span(p, ctx->pool)) };
+                                      .calm_from = dlab_timeline_until(dlab_event_store_span(p, ctx->pool)) };
     if (!dlab_scheduler_open(&s.scheduler, ctx->arena.memory, &ctx->err) &&
         !dlab_timeline_open(&s.timeline, &plan, ctx))
         schedule_arrival(&s, 1);
-    dlab_timeline_warn_of_early_end(s.timeline, DLAB_KINDS_STOP, "commands");
-    for (dlab_event e; !ctx->err.code && !dlab_step(ctx, 1) && dlab_next(&s.scheduler, DLAB_TIME_MAX, &e);) {
+    /* A call to a node that is down for good would end at DLAB_TIME_MAX. */
+    const int64_t end = s.timeline != NULL ? DLAB_TIME_MAX - 1 : DLAB_TIME_MAX;
+    for (dlab_event e; !ctx->err.code && !dlab_step(ctx, 1) && dlab_next(&s.scheduler, end, &e);) {
         advance_series(&s);
         handlers[e.kind](&s, e.node);
     }
@@ -368,6 +370,8 @@ int dlab_event_store_run(const dlab_event_store_params *p, int64_t aggregates_pe
         (void)dlab_intervals_close(&s.intervals, s.scheduler.now);
     }
     for (uint32_t key = 0; !ctx->err.code && key < p->aggregates; key++) audit_stream(&s, key);
+    m->unanswered = (dlab_ratio){ (double)p->commands - m->success_ratio.den, (double)p->commands };
+    m->success_ratio.den = (double)p->commands;
     m->rebuild_time = rebuild_time(&s);
     ctx->fingerprint = s.scheduler.fingerprint;
     dlab_scheduler_close(&s.scheduler);

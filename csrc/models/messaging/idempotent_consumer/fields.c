@@ -80,7 +80,9 @@ const dlab_field dlab_idempotent_consumer_fields[] = {
                DLAB_PLAN_FIELD(
                    "Crashes, pauses and slowness of the two instances of the consumer, nodes 0 and 1. They "
                    "take turns with the commands, and a duplicate goes to the other one. A crash interrupts "
-                   "all deliveries of its instance. Faults end when all commands have been sent.")),
+                   "all deliveries of its instance. No fault begins after the last command. If a crash or "
+                   "pause has no "
+                   "duration, all faults end then.")),
     DLAB_FIELD(fields_params, interval, DLAB_INTERVAL, .dflt = 0.2, .low = 0.01, .high = 60,
                .group = "Series"),
     DLAB_END,

@@ -177,6 +177,7 @@ const dlab_model dlab_messaging_idempotent_consumer = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "messaging.idempotent_consumer",
+    .results_version = 1,
     .headline = "x=dedup_window:1:3600 y=missed_duplicates by=guard:transaction|check_then_act store=window "
                 "duplicate=0.5 concurrent_share=0.2 reps=5",
     .essentials = "store guard operation duplicate crash_probability dedup_window",

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "engine/frame/load_changes.h"
+#include "engine/sim/patience.h"
 #include "models/messaging/idempotent_consumer/internal.h"
 
 enum { EVICTION_STEPS = 20, WORDS_PER_STEP = 512 };
@@ -302,11 +303,15 @@ int dlab_idempotent_consumer_run(const dlab_idempotent_consumer_params *p,
     if (dlab_recording(ctx)) dlab_inbox_show_nodes(ctx->scene, p->operation == CONSUMER_FETCH);
     const double span = dlab_load_time_of(p->faults, ctx->pool, (double)p->commands / p->arrival_rate);
     const dlab_node_group nodes[] = { { "consumer", CONSUMER_NODES }, { NULL, 0 } };
+    const int64_t end = ctx->port == NULL ? dlab_timeline_until(span) : 0;
+    /* The ledger is checked against all commands, so the consumers have to return. */
+    const bool must_heal = dlab_faults_stop_for_good(p->faults, ctx->pool);
     const dlab_timeline_plan plan = { .faults = p->faults,
                                       .nodes = CONSUMER_NODES,
                                       .kinds = DLAB_KINDS_NODE,
                                       .names = nodes,
-                                      .until = ctx->port == NULL ? dlab_timeline_until(span) : 0,
+                                      .until = must_heal ? end : 0,
+                                      .calm_from = end,
                                       .pauses_must_end = ctx->port != NULL };
     if (!dlab_scheduler_open(&s.scheduler, ctx->arena.memory, &ctx->err) &&
         !dlab_intervals_open(&s.intervals, ctx, CONSUMER_SERIES_TABLE, p->interval, &s.sample, 1) &&

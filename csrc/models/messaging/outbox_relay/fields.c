@@ -126,9 +126,10 @@ const dlab_field dlab_outbox_fields[] = {
     DLAB_FIELD(fields_params, fault_limit, DLAB_OFF(-1), .dflt = -1, .max = 1e9, .high = 4,
                .doc = "Largest total of crashes at steps, stalls, refusals and lost replies in a run: the "
                       "scope of an enumeration. It does not limit crash_rate."),
-    DLAB_FIELD(fields_params, drain_limit, LONG_TIMER, .dflt = 86400, .low = 1, .high = 1e6, .group = "Run",
-               .label = "Drain time limit",
-               .doc = "Longest time that a run continues after its last writer has started."),
+    DLAB_FIELD(fields_params, drain_limit, LONG_TIMER, DLAB_OFF(INFINITY), .dflt = INFINITY, .low = 1,
+               .high = 1e6, .group = "Run", .label = "Drain time limit",
+               .doc = "Longest time that a run continues after its last writer has started. None: "
+                      "as long as changes make progress."),
     DLAB_FIELD(fields_params, progress_interval, LONG_TIMER, .dflt = 1, .low = 0.1, .high = 60,
                .doc = "The table `progress` gets a row at the first step in each interval of this length."),
     DLAB_FIELD(
@@ -136,7 +137,7 @@ const dlab_field dlab_outbox_fields[] = {
         DLAB_PLAN_FIELD(
             "Crashes, pauses and slowness of the nodes `database`, `writer`, `relay`, `broker` and `sink`, "
             "numbered from 0 in this order. A crashed broker refuses requests; "
-            "otherwise they wait for a store that is down. Faults end after events / event_rate "
+            "otherwise they wait for a store that is down. No fault begins after events / event_rate "
             "seconds, or the time that a snapshot needs if that is longer.")),
     DLAB_END,
 };
@@ -244,11 +245,11 @@ const dlab_trace_schema dlab_outbox_schema = {
                                     "the reply is lost", NULL },
 };
 
-/* If no request can succeed, about this many events or chunks are sent before drain_limit ends the run. */
+/* If no request can succeed, about this many events or chunks are sent before the run ends. */
 static double futile_repeats(const dlab_outbox_params *p)
 {
     if (p->fault_limit >= 0 || (p->broker_error < 1 && p->reply_loss < 1)) return 0;
-    const double rounds = p->drain_limit / p->retry_delay, events = (double)p->events;
+    const double rounds = dlab_outbox_sure_time(p) / p->retry_delay, events = (double)p->events;
     if (p->pattern < OUTBOX_POLLING) return p->client_retry ? rounds * events : 0;
     return rounds * (p->broker_error < 1 ? fmin(events, (double)p->batch) : 1);
 }
@@ -262,7 +263,7 @@ int dlab_outbox_check(const dlab_outbox_params *p, const dlab_pool *pool, dlab_e
     if (futile_repeats(p) > REPEATS_MAX)
         return dlab_fail(err, DLAB_ERANGE,
                          "no request succeeds if broker_error or reply_loss is 1, so events would be sent "
-                         "up to %.2g times: set fault_limit, or lower drain_limit",
+                         "up to %.2g times: set fault_limit, or a short drain_limit",
                          futile_repeats(p));
     if (p->on_purge == OUTBOX_COPY_AGAIN && p->snapshot_mode != OUTBOX_INITIAL)
         return dlab_fail(err, DLAB_ERANGE, "on_purge = snapshot needs snapshot_mode = initial");

@@ -83,8 +83,10 @@ typedef struct pipeline {
     uint32_t relays, reader_count, keys, broker_node, ids, messages;
     uint32_t readable_from; /* the connector has the wrong schema for earlier entries of the log */
     bool traced;            /* for the table or for a scene */
-    int64_t arrived, faults, deadline_ns;
-    int64_t report_ns; /* when the table `progress` gets its next row */
+    int64_t arrived, faults;
+    int64_t arrivals_end_ns; /* when the last writer starts; 0 until that is known */
+    uint64_t progress;       /* rises while changes and snapshots advance */
+    int64_t report_ns;       /* when the table `progress` gets its next row */
     uint64_t tosses;
     double queries;
     dlab_fault_timeline *timeline;

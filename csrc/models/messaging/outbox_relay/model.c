@@ -107,9 +107,9 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
 {
     const dlab_outbox_params *p = &((const params *)params_)->outbox;
     const double length = (double)p->snapshot_rows / p->snapshot_rate;
-    const double end = dlab_outbox_changes_span(p, pool) + p->drain_limit;
+    const double end = dlab_outbox_changes_span(p, pool) + dlab_outbox_sure_time(p);
     const bool restarts = p->snapshot_mode == OUTBOX_INITIAL && (p->crashing >> OUTBOX_RELAY & 1u) != 0;
-    if (p->snapshot_mode != OUTBOX_NEVER && length >= end)
+    if (p->snapshot_mode != OUTBOX_NEVER && length >= end && isfinite(p->drain_limit))
         dlab_warn_about(to, DLAB_WARNING_SETTING, "drain_limit",
                         "the snapshot takes at least %.4g s, so the run ends before it: raise drain_limit",
                         length);
@@ -118,7 +118,7 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
     if (restarts && p->crash_rate * length > dlab_log(1 + p->crash_rate * end / 5))
         dlab_warn_about(to, DLAB_WARNING_SETTING, "crash_rate",
                         "each crash restarts the snapshot, so runs may end before it is "
-                        "complete: raise drain_limit");
+                        "complete: set a longer drain_limit");
     if (crashes_miss_the_gap(p, pool))
         dlab_warn_about(to, DLAB_WARNING_SETTING, "step_crash",
                         "a writer publishes at the instant of its commit, so no timed crash falls between "

@@ -148,6 +148,16 @@ static inline double dlab_outbox_span(const dlab_outbox_params *p, const dlab_po
     return fmax(dlab_outbox_changes_span(p, pool), snapshot);
 }
 
+/* Without drain_limit, a run waits at most this many seconds for a snapshot that crashes keep restarting, or
+ * for requests that keep failing. */
+enum { OUTBOX_PATIENCE = 86400 };
+
+/* The time in seconds after the last change in which work can count on being finished. */
+static inline double dlab_outbox_sure_time(const dlab_outbox_params *p)
+{
+    return isfinite(p->drain_limit) ? p->drain_limit : OUTBOX_PATIENCE;
+}
+
 /* Check that the parameters fit together. */
 int dlab_outbox_check(const dlab_outbox_params *p, const dlab_pool *pool, dlab_error *err);
 

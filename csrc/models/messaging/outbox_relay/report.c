@@ -1,6 +1,5 @@
 /* What a run reports: its trace, its progress, the fate of each change, and which invariants were violated. A
  * dual write guarantees nothing, so its damage is measured but is not a violation. */
-#include "engine/frame/unfinished.h"
 #include "models/messaging/outbox_relay/internal.h"
 
 uint32_t dlab_outbox_trace(pipeline *s, dlab_trace_row item)
@@ -84,22 +83,6 @@ static void check_invariants(const pipeline *s, bool settled)
     if (m->lost_events > 0 && !skipped) dlab_break(&m->invariants, OUTBOX_NOTHING_LOST);
 }
 
-/* Warn of committed changes that drain_limit has caught before the broker, or between broker and sink. */
-static void account_for_backlog(const pipeline *s)
-{
-    int64_t unapplied = 0;
-    for (int64_t number = 1; number <= s->arrived; number++) {
-        const change *c = &s->changes[number];
-        unapplied += c->position != 0 && !c->applied && (c->copies > 0 || c->ahead);
-    }
-    const char *times = s->m->unpublished > 0 ? "sink_latency, and some of publish_latency" : "sink_latency";
-    dlab_account_for_backlog(s->ctx, &(dlab_final_backlog){ .open = (double)unapplied,
-                                                            .total = (double)s->m->committed,
-                                                            .what = "changes had not reached the sink",
-                                                            .times = times,
-                                                            .parameter = "drain_limit" });
-}
-
 void dlab_outbox_report(pipeline *s, bool at_rest)
 {
     dlab_outbox_metrics *m = s->m;
@@ -117,7 +100,6 @@ void dlab_outbox_report(pipeline *s, bool at_rest)
         if (r->touched) dlab_ratio_add(&m->divergent_fraction, r->source != r->sink, 1);
     dlab_ratio_add(&m->settled, settled, 1);
     if (s->snapshot.chunks == 0 || s->snapshot.stored < s->snapshot.chunks) m->snapshot_time = NAN;
-    if (!at_rest) account_for_backlog(s);
     if (s->relays > 0) check_invariants(s, settled);
     dlab_outbox_emit_progress(s);
 }

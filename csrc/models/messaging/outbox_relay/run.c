@@ -1,6 +1,7 @@
 /* One run: changes arrive, processes take their steps, crash and restart, until nothing is left to do. */
 #include "components/call_graph/port_scene.h"
 #include "engine/frame/load_changes.h"
+#include "engine/sim/patience.h"
 #include "models/messaging/outbox_relay/internal.h"
 
 /* The load on the database is measured while changes arrive, not while the pipeline drains. */
@@ -41,7 +42,7 @@ static void arrive(pipeline *s)
         schedule_arrival(s);
         return;
     }
-    s->deadline_ns = now(s) + wait_ns + dlab_ns(p->drain_limit);
+    s->arrivals_end_ns = now(s) + wait_ns;
     dlab_outbox_measure_load(s);
 }
 
@@ -142,17 +143,30 @@ static inline __attribute__((always_inline)) void handle(pipeline *s, const dlab
 
 void dlab_outbox_handle(pipeline *s, const dlab_event *e) { handle(s, e); }
 
-/* Run alone. The result is whether all work was done in the end. */
-static bool simulate(pipeline *s)
+static void run_until(pipeline *s, int64_t until_ns, int64_t events)
 {
     dlab_event e;
-    dlab_outbox_start(s);
-    schedule_arrival(s);
-    while (!s->ctx->err.code && !at_rest(s) && !dlab_step(s->ctx, 1)) {
+    while (!s->ctx->err.code && s->arrived < events && !at_rest(s) && !dlab_step(s->ctx, 1)) {
         report_progress(s);
-        if (!dlab_next(&s->scheduler, s->deadline_ns, &e)) break;
+        if (!dlab_next(&s->scheduler, until_ns, &e)) break;
         if (s->timeline == NULL || !dlab_outbox_postpones(s, &e)) handle(s, &e);
     }
+}
+
+/* Run alone. The result is whether all work was done in the end. An idle pipeline has no events, so a long
+ * patience costs little. */
+static bool simulate(pipeline *s)
+{
+    const dlab_outbox_params *p = s->p;
+    dlab_outbox_start(s);
+    schedule_arrival(s);
+    run_until(s, DLAB_TIME_MAX / 2, p->events);
+    const double slowest_step = fmax(fmax(p->poll_interval, p->cdc_lag + p->cdc_poll), p->sink_time);
+    const double wait = fmax(OUTBOX_PATIENCE / 2, slowest_step + dlab_outbox_span(p, s->ctx->pool));
+    dlab_following following = dlab_following_begin(dlab_terms_of(s->arrivals_end_ns, wait, p->drain_limit));
+    while (!s->ctx->err.code &&
+           dlab_following_extend(&following, !at_rest(s), s->progress + (uint64_t)s->m->committed))
+        run_until(s, following.until_ns, INT64_MAX);
     return at_rest(s);
 }
 
@@ -215,7 +229,7 @@ static int open_stores(pipeline *s)
 
 int dlab_outbox_run(const dlab_outbox_params *p, dlab_outbox_bugs bugs, dlab_outbox_metrics *m, dlab_ctx *ctx)
 {
-    pipeline s = { .p = p, .m = m, .bugs = bugs, .ctx = ctx, .deadline_ns = DLAB_TIME_MAX / 2 };
+    pipeline s = { .p = p, .m = m, .bugs = bugs, .ctx = ctx };
     s.report_ns = dlab_wants(ctx, OUTBOX_PROGRESS_TABLE) ? 0 : INT64_MAX;
     s.calls = ctx->port != NULL && ctx->port->demand.has_callees;
     s.fault_nodes = (uint32_t)(dlab_outbox_nodes(p) - (s.calls ? 1 + p->tasks : 0));
@@ -228,16 +242,15 @@ int dlab_outbox_run(const dlab_outbox_params *p, dlab_outbox_bugs bugs, dlab_out
     dlab_stream(ctx, &s.coins, dlab_purpose_of("messaging.outbox.coins"), 0);
     const dlab_node_group nodes[] = { { "database", 1 }, { "writer", p->writers }, { "relay", s.relays },
                                       { "broker", 1 },   { "sink", p->tasks },     { NULL, 0 } };
-    const dlab_timeline_plan plan = { .faults = p->faults,
-                                      .nodes = s.fault_nodes,
-                                      .kinds = DLAB_KINDS_NODE,
-                                      .names = nodes,
-                                      .until = ctx->port
-                                                   ? 0
-                                                   : dlab_timeline_until(dlab_outbox_span(p, ctx->pool)) };
+    const dlab_timeline_plan plan = {
+        .faults = p->faults,
+        .nodes = s.fault_nodes,
+        .kinds = DLAB_KINDS_NODE,
+        .names = nodes,
+        .calm_from = ctx->port ? 0 : dlab_timeline_until(dlab_outbox_span(p, ctx->pool))
+    };
     if (dlab_scheduler_open(&s.scheduler, ctx->arena.memory, &ctx->err) == DLAB_OK &&
         dlab_timeline_open(&s.timeline, &plan, ctx) == DLAB_OK) {
-        dlab_timeline_warn_of_early_end(s.timeline, DLAB_KINDS_STOP, "events");
         const bool done = ctx->port != NULL ? dlab_outbox_serve(&s) : simulate(&s);
         if (!ctx->err.code) dlab_outbox_report(&s, done);
     }

@@ -31,6 +31,7 @@ void dlab_outbox_publish(pipeline *s, int32_t number, bool garbled)
 {
     change *c = &s->changes[number];
     const bool first = c->copies++ == 0;
+    s->progress += first;
     /* A writer that publishes first has no id from the database yet, so it uses its own number as the
      * version. */
     const uint32_t version = s->p->pattern == OUTBOX_BROKER_FIRST ? (uint32_t)number : c->id;
@@ -46,6 +47,7 @@ static void apply_bulk(pipeline *s, reader *r, const record *item)
 {
     if (item->key >= r->chunks_applied) {
         r->chunks_applied = item->key + 1;
+        s->progress++;
         s->m->divergent_keys -= item->bulk;
     } else if (s->p->sink == OUTBOX_APPEND) {
         s->m->sink_duplicates += item->bulk;
@@ -59,6 +61,7 @@ static void apply(pipeline *s, const reader *task, const record *item)
     bool *applied = item->change == VALUE_ORIGINAL ? &r->original_applied : &c->applied;
     const bool again = *applied, older = item->version < r->sink_version;
     *applied = true;
+    s->progress += !again;
     dlab_outbox_trace_instant(s, STEP_APPLY, s->broker_node, task->node, item->key, item->change);
     if (!again && c->position != 0) dlab_histogram_record(&s->m->sink_latency, now(s) - c->committed_ns);
 

@@ -44,7 +44,7 @@ static double latency(const dlab_outbox_params *p, const dlab_pool *pool)
                               : dlab_distribution_tail(&p->broker_delay, pool, period);
     if (p->snapshot_mode != OUTBOX_NEVER || isfinite(p->log_retention) || busy > NEGLIGIBLE ||
         (groups + 5 * sqrt(groups) + 5) * (double)p->writers > (double)p->batch ||
-        2 * (period + p->cdc_lag) > p->drain_limit)
+        2 * (period + p->cdc_lag) > dlab_outbox_sure_time(p))
         return NAN;
     return period / 2 + (polls ? 0 : p->cdc_lag) + dlab_distribution_mean(&p->broker_delay, pool);
 }
@@ -56,11 +56,11 @@ static double snapshot_time(const dlab_outbox_params *p, const dlab_pool *pool)
     if (p->snapshot_mode != OUTBOX_INITIAL || p->step_crash > 0 || p->on_purge == OUTBOX_COPY_AGAIN)
         return NAN;
     const double length = (double)p->snapshot_rows / p->snapshot_rate, expected = p->crash_rate * length;
-    if (!crashes(p, OUTBOX_RELAY)) return length < p->drain_limit ? length : NAN;
+    if (!crashes(p, OUTBOX_RELAY)) return length < dlab_outbox_sure_time(p) ? length : NAN;
     if (p->restart.kind < 0) return NAN;
     const double failures = expected < NEGLIGIBLE ? expected : dlab_exp(expected) - 1;
     const double mean = failures * (1 / p->crash_rate + dlab_distribution_mean(&p->restart, pool));
-    return 10 * mean < p->drain_limit ? mean : NAN;
+    return 10 * mean < dlab_outbox_sure_time(p) ? mean : NAN;
 }
 
 /* Do all writers finish in the first half of drain_limit, even if they wait for each other's locks? */
@@ -69,7 +69,7 @@ static bool writers_finish(const dlab_outbox_params *p, const dlab_pool *pool)
     const bool wait =
         p->pattern == OUTBOX_IN_TRANSACTION || p->step_stall > 0 || dlab_takes_time(&p->transaction_time);
     const double in_line = wait ? (double)(p->keys > 0 ? p->events : p->writers) : 1;
-    const double step = p->drain_limit / (2 * in_line * (double)(p->retries + 3)) -
+    const double step = dlab_outbox_sure_time(p) / (2 * in_line * (double)(p->retries + 3)) -
                         (p->retries > 0 ? p->retry_delay : 0) - (p->step_stall > 0 ? p->stall_time : 0);
     return step > 0 && dlab_distribution_tail(&p->database_delay, pool, step) < NEGLIGIBLE &&
            dlab_distribution_tail(&p->transaction_time, pool, step) < NEGLIGIBLE &&
@@ -88,7 +88,7 @@ dlab_outbox_theory dlab_outbox_expect(const dlab_outbox_params *p, const dlab_po
         return theory;
     }
     if (crashes(p, OUTBOX_WRITER) || !writers_finish(p, pool)) return theory;
-    if (smooth && !crashes(p, OUTBOX_SINK) && (double)p->events * p->sink_time < p->drain_limit / 2)
+    if (smooth && !crashes(p, OUTBOX_SINK) && (double)p->events * p->sink_time < dlab_outbox_sure_time(p) / 2)
         theory.divergent_fraction = race(p, pool);
     if (p->client_retry || p->fault_limit >= 0 || dlab_policy_is_own(p->retry)) return theory;
 

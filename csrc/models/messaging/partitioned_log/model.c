@@ -198,7 +198,7 @@ static void warn_of_overload(const params *p, const dlab_pool *pool, dlab_warnin
     if (rate != load->arrival_rate)
         dlab_warn_of_load(to, &queue,
                           "the consumers process at most %.4g records/s, but with the changes of load %.4g/s "
-                          "arrive on average: a lag remains at the end, and end_to_end leaves it out",
+                          "arrive on average: a lag remains at the end of duration",
                           active / each, rate);
     else
         dlab_warn_of_load(to, &queue,
@@ -211,7 +211,7 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
 {
     const params *p = params_;
     const dlab_consumers_scaling *scaling = &p->group.scaling;
-    const double end = p->log.duration + p->log.heal_time;
+    const double end = dlab_log_least_length(&p->log);
     if (p->log.heal_time == OPEN_END) return; /* these warnings need the load and the length of the run */
     if (p->scenario == SCENARIO_CLUSTER && p->group.consumers > 0 &&
         scaling->autoscaler != DLAB_SCALER_NONE && scaling->scale_period > end)
@@ -335,7 +335,7 @@ static const dlab_recipe recipes[] = {
 #define MEMBERS_CHANGE "consumer_crash_rate or change_at or group_plan or uncaught_errors"
 #define TRANSACTIONS "(" CLUSTER " and transaction_interval) or (" PROCESSOR " and commit = txn)"
 
-/* The cleaner can also run during heal_time, which only the metrics show. */
+/* The cleaner can also run after duration, which only the metrics show. */
 #define CLEANER_RUNS "cleanup_interval <= duration or result.records_expired or result.records_compacted"
 
 static const dlab_when conditions[] = {
@@ -347,7 +347,7 @@ static const dlab_when conditions[] = {
     DLAB_WHEN("min_insync", BROKERS_FAIL " or result.isr_shrinks"),
     /* A limit above the default can be the reason why the ISR did not shrink. */
     DLAB_WHEN("replica_lag_max", BROKERS_FAIL " or result.isr_shrinks or replica_lag_max > 30s"),
-    DLAB_WHEN("unclean elr broker_session metadata_max_age", BROKERS_FAIL),
+    DLAB_WHEN("unclean elr broker_session failover_cost metadata_max_age", BROKERS_FAIL),
     DLAB_WHEN("flush_messages fsync", "flush = messages"),
     DLAB_WHEN("flush_interval", "flush = interval and (" BROKERS_FAIL " or keep = series|replicas)"),
     DLAB_WHEN("writeback", BROKERS_FAIL " or flush = messages or keep = series|replicas"),
@@ -447,7 +447,7 @@ static const dlab_guarantee guarantees[] = {
                    " or faults or autoscaler != none or service varies or service > 10ms or poll_cost or " \
                    "poll_records > 500 or poll_interval < 10s or bug != none"
 static const dlab_when varying[] = {
-    DLAB_WHEN("success_ratio writable records_refused records_unknown records_pending "
+    DLAB_WHEN("success_ratio unanswered writable records_refused records_unknown records_pending "
               "records_duplicated records_reordered batches_* isr_refusals isr_shrinks",
               WRITES_FAIL),
     DLAB_WHEN("loss_ratio records_lost", BROKERS_FAIL " or acks = none or bug != none"),
@@ -458,7 +458,8 @@ static const dlab_when varying[] = {
     DLAB_WHEN("late_polls commits_refused", GROUP_DISTURBED),
     DLAB_WHEN("reprocessed", GROUP_DISTURBED " or " WRITES_FAIL),
     DLAB_WHEN("transactions_* records_aborted aborted_reads writes_fenced longest_block", TRANSACTIONS),
-    DLAB_WHEN("records_expired", "retention_bytes or retention < 2*duration or retention < 2*heal_time"),
+    DLAB_WHEN("records_expired", "retention_bytes or retention < 2*duration or retention < 2*heal_time or "
+                                 "result.records_expired"),
     DLAB_WHEN("records_compacted", "cleanup != delete"),
     DLAB_WHEN("replayed replay_*", "replay_at"),
     DLAB_WHEN("effects* interruptions",

@@ -1,5 +1,4 @@
 /* Measurements, and the final audit of what became of every message. See queue.h. */
-#include "engine/frame/unfinished.h"
 #include "models/messaging/queue/internal.h"
 
 void dlab_queue_record(queue_run *q, int32_t type, uint32_t label, uint32_t node, int64_t peer, uint32_t id,
@@ -157,39 +156,18 @@ static void audit_fate(queue_run *q, const message *m, const fate *f)
     out->good_dead_letters += f->was_dead && !m->poison;
 }
 
-/* Could a measured message still take effect for the first time, if the run went on? */
-static bool is_unfinished(const queue_run *q, const message *m, const fate *f)
-{
-    if (!f->matches || f->effects > 0 || m->poison || m->sent < q->from) return false;
-    return (f->kept && !f->was_dead) || f->at_consumers > 0;
-}
-
-/* A run without heal_time does not ask the consumers to catch up. */
-static void account_for_backlog(const queue_run *q, int64_t unfinished)
-{
-    if (q->p->heal_time == 0) return;
-    dlab_account_for_backlog(q->ctx, &(dlab_final_backlog){ .open = (double)unfinished,
-                                                            .total = q->out->never.den,
-                                                            .what = "messages were unfinished",
-                                                            .times = "latency",
-                                                            .parameter = "heal_time" });
-}
-
 void dlab_queue_report(queue_run *q)
 {
     dlab_queue_metrics *out = q->out;
-    int64_t unfinished = 0;
     audit_copies(q);
     for (const message *m = q->messages; m != NULL && !dlab_step(q->ctx, q->subscription_count);
          m = m->older) {
         dlab_ratio_add(&out->success_ratio, m->confirmed, m->sent >= q->from);
         out->sent += m->sent >= q->from;
-        for (uint32_t k = 0; k < q->subscription_count; k++) {
+        dlab_ratio_add(&out->unanswered, !m->ended, m->sent >= q->from);
+        for (uint32_t k = 0; k < q->subscription_count; k++)
             if (m->fates[k].matches) audit_fate(q, m, &m->fates[k]);
-            unfinished += is_unfinished(q, m, &m->fates[k]);
-        }
     }
-    account_for_backlog(q, unfinished);
     double busy = out->wasted_work.den;
     for (uint32_t node = 0; node < q->broker; node++) {
         if (q->consumers[node].working) busy += measured(q, q->consumers[node].began);

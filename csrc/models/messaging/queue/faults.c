@@ -1,4 +1,5 @@
 /* Crash points, lost packets, crashes of the broker, and the fault plan of the consumers. See queue.h. */
+#include "engine/sim/patience.h"
 #include "models/messaging/queue/internal.h"
 
 static void set_crashed(queue_run *q, uint32_t node, bool begins)
@@ -13,8 +14,9 @@ static void set_crashed(queue_run *q, uint32_t node, bool begins)
 static void crash(queue_run *q, uint32_t node, bool recurs)
 {
     set_crashed(q, node, true);
-    (void)at(q, dlab_later(now(q), dlab_sample_wait(&q->restart, &q->crash_rng)), RESTART, node, NULL,
-             recurs);
+    const int64_t time = dlab_later(now(q), dlab_sample_wait(&q->restart, &q->crash_rng));
+    if (time > q->restarted_at) q->restarted_at = time;
+    (void)at(q, time, RESTART, node, NULL, recurs);
 }
 
 bool dlab_queue_crashes(queue_run *q, uint32_t node, int32_t point)
@@ -49,9 +51,9 @@ void dlab_queue_fault_step(queue_run *q, const dlab_event *e)
         set_crashed(q, e->node, false);
         if (event_recurs(e)) draw_broker_crash(q);
     }
-    if (q->ended) return;
-    if (e->kind == BROKER_CRASH) crash(q, q->broker, event_recurs(e));
-    if (e->kind == FAULT) (void)dlab_faults_begin(&q->faults, event_fault_process(e));
+    if (e->kind == BROKER_CRASH && !q->ended) crash(q, q->broker, event_recurs(e));
+    if (e->kind == FAULT && (!q->ended || dlab_faults_continues(&q->faults, event_fault_process(e))))
+        (void)dlab_faults_begin(&q->faults, event_fault_process(e));
     if (e->kind == HEAL) (void)dlab_faults_end(&q->faults, event_fault_process(e));
 }
 

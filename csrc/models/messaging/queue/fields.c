@@ -176,10 +176,10 @@ const dlab_field dlab_queue_fields[] = {
                .doc = "Simulated time in which messages are sent."),
     DLAB_FIELD(dlab_queue_settings, warmup, DLAB_SIMULATED, .low = 0, .high = 10, .label = "Warm-up time",
                .doc = "Time at the start whose messages are not measured."),
-    DLAB_FIELD(dlab_queue_settings, heal_time, DLAB_SIMULATED, .dflt = 600, .low = 0, .high = 3600,
-               .label = "Drain time limit",
-               .doc = "Longest time after duration, without crashes, in which the remaining messages are "
-                      "processed."),
+    DLAB_FIELD(dlab_queue_settings, heal_time, DLAB_SIMULATED, DLAB_OFF(INFINITY), .dflt = INFINITY, .low = 0,
+               .high = 3600, .label = "Drain time limit",
+               .doc = "Longest time after duration, without faults, in which the remaining messages are "
+                      "processed. None: as long as they need, and faults under way take their course."),
     DLAB_FIELD(dlab_queue_settings, deadline, DLAB_TIMER, .dflt = 1, .low = 0.1, .high = 60,
                .doc = "Messages with a higher latency are late; they are still processed."),
     DLAB_FIELD(dlab_queue_settings, interval, .unit = "s", .dflt = 1, .min = 1e-3, .max = 1e6, .low = 0.1,

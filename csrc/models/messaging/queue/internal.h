@@ -204,6 +204,7 @@ typedef struct queue_run {
     char *block;
     size_t block_left;
     int64_t count[STATES], unanswered, under_way, connected, flushed_at;
+    int64_t restarted_at; /* the latest restart after a crash outside the fault plan */
     dlab_node_faults broker_faults;
     uint32_t broker_incarnation, message_count, packets;
     int64_t coins, point_crashes;

@@ -91,6 +91,9 @@ const dlab_field dlab_queue_metric_fields[] = {
     DLAB_FIELD(dlab_queue_metrics, overdue_locks, DLAB_COUNTED, .label = "Locks held until their timeout",
                .doc = "Number of locks in the whole run that lasted for visibility_timeout, and so expired "
                       "unless they were renewed."),
+    DLAB_FIELD(dlab_queue_metrics, unanswered, DLAB_MEASURED_SHARE, .label = "Unanswered requests",
+               .doc = "Share of the messages whose producer still waits at the end, for example after a lost "
+                      "confirmation without a timeout."),
     DLAB_END,
 };
 

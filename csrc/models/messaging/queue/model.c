@@ -80,14 +80,9 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
                     { "broker_crash_at", p->broker_crash_at },
                     { "stuck_at", p->stuck_time > 0 ? p->stuck_at : 0 },
                     { "dependency_fails_at", p->dependency_outage > 0 ? p->dependency_fails_at : 0 } };
-    const double work = (double)p->initial_messages * dlab_distribution_mean(&p->service, pool) *
-                        (p->mode == QUEUE_PUBSUB ? p->match_share : 1) / (double)p->consumers;
     if (strands_messages(p))
         dlab_warn_about(to, DLAB_WARNING_SETTING, "visibility_timeout",
                         "unanswered messages stay locked until a crash; set visibility_timeout");
-    if (p->heal_time > 0 && work > p->duration + p->heal_time)
-        dlab_warn_about(to, DLAB_WARNING_SETTING, "heal_time",
-                        "initial_messages need about %.4g s, so the run ends first; raise heal_time", work);
     for (size_t i = 0; i < sizeof moments / sizeof *moments; i++)
         if (isfinite(moments[i].time) && moments[i].time >= p->duration)
             dlab_warn_about(to, DLAB_WARNING_SETTING, moments[i].name,
@@ -155,7 +150,7 @@ static const dlab_guarantee guarantees[] = {
 
 #define REFUSALS "queue or faults or mode = rpc or confirm_loss or " BROKER_CRASHES
 static const dlab_when varying[] = {
-    DLAB_WHEN("success_ratio", REFUSALS " or delay or fsync"),
+    DLAB_WHEN("success_ratio unanswered", REFUSALS " or delay or fsync"),
     DLAB_WHEN("response_time", REFUSALS " or delay varies or fsync varies"),
     DLAB_WHEN("duplicated duplicates", "ack = after or " REFUSALS " or delay or fsync"),
     DLAB_WHEN("lost lost_share",

@@ -86,6 +86,7 @@ typedef struct dlab_queue_metrics {
     int32_t crash_point;
     dlab_violations invariants;
     int64_t overdue_locks;
+    dlab_ratio unanswered;
 } dlab_queue_metrics;
 
 /* Planted bugs. */

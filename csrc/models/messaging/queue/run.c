@@ -1,9 +1,12 @@
 /* The main loop. See queue.h. After `duration` no message is sent and no node crashes; the run goes on until
- * nothing is left to do, for at most heal_time. */
+ * nothing is left to do, or nothing progresses. */
+#include <distlab/real.h>
+
 #include "engine/frame/backlog_trend.h"
 #include "engine/frame/final_load.h"
 #include "engine/frame/overload.h"
 #include "engine/frame/warning.h"
+#include "engine/sim/patience.h"
 #include "models/messaging/queue/internal.h"
 
 static void draw_arrival(queue_run *q)
@@ -18,7 +21,7 @@ static void end_arrivals(queue_run *q)
     q->ended = true;
     if (dlab_intervals_close(&q->intervals, now(q))) return;
     q->intervals.end = INT64_MAX;
-    if (q->p->heal_time > 0) (void)dlab_faults_heal(&q->faults);
+    if (q->p->heal_time > 0 && isfinite(q->p->heal_time)) (void)dlab_faults_heal(&q->faults);
 }
 
 static inline __attribute__((always_inline)) void step(queue_run *q, const dlab_event *e)
@@ -88,16 +91,53 @@ __attribute__((noinline, cold)) static int64_t sample_backlog(const queue_run *q
     return INT64_MAX;
 }
 
+/* Rises while messages come to their ends. Deliveries that merely repeat do not count. */
+static uint64_t count_progress(const queue_run *q)
+{
+    const int64_t gone = q->count[ACKED] + q->count[DEAD] + q->count[REDRIVEN] + q->count[EXPIRED];
+    return (uint64_t)(gone + q->count[DROPPED] + q->message_count - q->unanswered + q->out->latency.count);
+}
+
+/* A working queue can finish no message while one goes through all its deliveries, or all its sends. */
+static dlab_following_terms terms_of(const queue_run *q)
+{
+    const dlab_queue_settings *p = q->p;
+    const dlab_pool *pool = q->ctx->pool;
+    const double deliveries = p->max_deliveries > 0 ? (double)p->max_deliveries : 2;
+    const double backoff =
+        fmin(p->redelivery_delay * dlab_pow(p->redelivery_growth, deliveries), p->redelivery_delay_max);
+    const double lock = isfinite(p->visibility_timeout) ? p->visibility_timeout : 0;
+    const double trip = dlab_long_draw(&p->delay, pool) + dlab_long_draw(&p->fsync, pool);
+    const double per_delivery = dlab_long_draw(&p->service, pool) + lock + backoff + p->idle_wait + trip;
+    double wait = deliveries * per_delivery + p->delivery_delay + p->stuck_time;
+    if (isfinite(p->timeout)) wait += (double)p->retry.max_attempts * p->timeout;
+    if (p->retry.max_attempts > 1) wait += dlab_long_draw(&p->retry.backoff, pool);
+    if (q->last_to_redrive != NULL) wait += 1 / p->redrive_rate;
+
+    dlab_following_terms terms = dlab_terms_of(q->until, wait, p->heal_time);
+    terms.faults_end_ns = q->restarted_at;
+    if (p->dependency_outage > 0) { /* the last backoff can outlast the outage */
+        const int64_t end = dlab_ns(p->dependency_fails_at + p->dependency_outage * p->redelivery_growth);
+        if (end > terms.faults_end_ns) terms.faults_end_ns = end;
+    }
+    dlab_terms_allow_for_faults(&terms, &q->faults);
+    return terms;
+}
+
 static int simulate(queue_run *q)
 {
     dlab_backlog_trend trend = { 0 };
     int64_t next_sample_ns =
         monitors_backlog(q) ? dlab_final_load_start(q->ctx, q->from, q->until) : INT64_MAX;
-    const int64_t limit = q->until + dlab_ns(q->p->heal_time);
+    dlab_following following = { .until_ns = q->until };
     while (q->ctx->err.code == DLAB_OK && !dlab_step(q->ctx, 1) && !finished(q)) {
         const int64_t before = now(q);
         dlab_event e;
-        if (!dlab_next_inline(&q->scheduler, limit, &e)) break;
+        if (!dlab_next_inline(&q->scheduler, following.until_ns, &e)) {
+            if (following.until_ns == q->until) following = dlab_following_begin(terms_of(q));
+            if (!dlab_following_extend(&following, 1, count_progress(q))) break;
+            continue;
+        }
         if (e.time > before) dlab_queue_count_time(q, before);
         if (e.time >= next_sample_ns) next_sample_ns = sample_backlog(q, &trend);
         step(q, &e);
@@ -201,7 +241,7 @@ int dlab_queue_run(const dlab_queue_settings *p, dlab_queue_bugs bugs, dlab_queu
     ctx->fingerprint = q->scheduler.fingerprint;
     for (uint32_t k = 0; q->subscriptions != NULL && k < q->subscription_count; k++)
         dlab_rows_free(&q->subscriptions[k].ready, ctx->arena.memory);
-    dlab_faults_close(&q->faults, q->scheduler.now);
+    dlab_faults_close(&q->faults, q->ended ? q->until : now(q));
     if (!ctx->err.code) dlab_queue_account_for_budgets(q);
     dlab_scheduler_close(&q->scheduler);
     return ctx->err.code;

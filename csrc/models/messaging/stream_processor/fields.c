@@ -109,7 +109,8 @@ const dlab_field dlab_stream_fields[] = {
     P(faults,
       DLAB_PLAN_FIELD(
           "Crashes, pauses and slowness of the job, which is node 0. After a crash it restores its last "
-          "checkpoint. Faults end at `duration`.")),
+          "checkpoint. No fault begins after `duration`. If a crash or pause has no duration, all faults "
+          "end then.")),
     P(interval, DLAB_INTERVAL, .dflt = 2, .low = 0.1, .high = 60, .group = "Series"),
     DLAB_END,
 };

@@ -181,7 +181,7 @@ const dlab_model dlab_messaging_stream_processor = {
     .name = "messaging.stream_processor",
     .headline = "x=watermark_lag:0:10 y=dropped_fraction by=delay:exponential(2s)|exponential(5s) "
                 "window_size=10 event_rate=100 keys=100 reps=3",
-    .results_version = 1,
+    .results_version = 2,
     .essentials = "watermark_lag delay window_size lateness operation event_rate",
     .conditions = conditions,
     .varying = varying,

@@ -2,6 +2,7 @@
 #include <distlab/intervals.h>
 
 #include "engine/containers/bisect.h"
+#include "engine/sim/patience.h"
 #include "models/messaging/stream_processor/internal.h"
 
 enum { SAMPLES = 200, JOB_NODE = 0 };
@@ -230,14 +231,17 @@ static void run_job(driver *d)
     dlab_stream(ctx, &d->rng, dlab_purpose_of("messaging.stream.crashes"), 0);
     if (j->status == DLAB_OK)
         j->status = dlab_intervals_open(&d->intervals, ctx, STREAM_SERIES_TABLE, j->p->interval, &d->row, 1);
+    /* The results are checked against the whole input, so the job has to return. */
+    const int64_t end = dlab_timeline_until(j->p->duration);
+    const bool must_heal = dlab_faults_stop_for_good(j->p->faults, ctx->pool);
     const dlab_timeline_plan plan = { .faults = j->p->faults,
                                       .nodes = 1,
                                       .kinds = DLAB_KINDS_NODE,
                                       .names = nodes,
-                                      .until = dlab_timeline_until(j->p->duration) };
+                                      .until = must_heal ? end : 0,
+                                      .calm_from = end };
     if (j->status == DLAB_OK) j->status = dlab_timeline_open(&d->timeline, &plan, ctx);
     if (j->status != DLAB_OK) return;
-    dlab_timeline_warn_of_early_end(d->timeline, DLAB_KINDS_STOP, "duration");
     if (dlab_recording(ctx)) dlab_stream_show_open(j);
     d->next_checkpoint = tick_after(d, 0);
     draw_next_crash(d);

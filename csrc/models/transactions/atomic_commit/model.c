@@ -178,7 +178,7 @@ static const dlab_guarantee guarantees[] = {
 static const dlab_when varying[] = {
     DLAB_WHEN("inconsistent", "protocol = three_phase or faults or corrupt or bug != none"),
     DLAB_WHEN("inconsistent blocked_transactions timeouts", MAY_WAIT),
-    DLAB_WHEN("unresolved", MAY_WAIT " or drain_limit < timeout"),
+    DLAB_WHEN("unresolved unanswered", MAY_WAIT " or drain_limit < timeout"),
     DLAB_WHEN("crashes", "faults or crash_rate or crash_step != none or step_crash"),
     DLAB_WHEN("fault_node fault_peer cut_off", STEP_FAULTS),
     DLAB_WHEN_END,

@@ -2,8 +2,8 @@
 #include <math.h>
 
 #include "engine/frame/load_changes.h"
-#include "engine/frame/unfinished.h"
 #include "engine/protocol/trial_series.h"
+#include "engine/sim/patience.h"
 #include "engine/swarm/hooks.h"
 #include "engine/swarm/trials.h"
 #include "models/transactions/atomic_commit/run.h"
@@ -36,7 +36,7 @@ static commit_part *part_of(const commit_run *s, uint32_t id, uint32_t node)
 
 static void spread_doubt(commit_run *s, double from, double to)
 {
-    s->doubt_area += to - from;
+    s->doubt_area += fmax(fmin(to, dlab_seconds(s->measured_until)) - from, 0);
     if (s->timeline == NULL) return;
     for (size_t k = (size_t)fmin(from / s->interval, COMMIT_INTERVALS); k < COMMIT_INTERVALS; k++) {
         const double inside = fmin(to, (double)(k + 1) * s->interval) - fmax(from, (double)k * s->interval);
@@ -77,6 +77,7 @@ static void count_commit(commit_run *s, commit_monitor *x)
 {
     const double k = (double)now(s) * 1e-9 / s->interval;
     x->committed = true;
+    s->measured_commits += now(s) <= s->measured_until;
     dlab_histogram_record(&s->m->latency, now(s) - x->arrived);
     if (x->hot) end_gap(s, x->arrived);
     if (s->timeline == NULL || k >= COMMIT_INTERVALS) return;
@@ -224,20 +225,44 @@ static int take_step(commit_run *s, int64_t until)
     return taken > 0 && dlab_wants(s->ctx, COMMIT_SERIES) && read_series(s) ? -1 : taken;
 }
 
+/* Transactions can stand still for a restart or a partition, and then need several rounds of messages. */
+static dlab_following_terms terms_of(const commit_run *s)
+{
+    enum { ROUNDS = 10 };
+    const dlab_atomic_commit_params *p = s->p;
+    const dlab_pool *pool = s->ctx->pool;
+    double wait = ROUNDS * (p->timeout + dlab_long_draw(&p->delay, pool) + dlab_long_draw(&p->fsync, pool));
+    if (p->crash_step != AT_NONE || p->step_crash > 0) wait += dlab_long_draw(&p->restart, pool);
+    if (p->step_partition > 0) wait += dlab_long_draw(&p->partition, pool);
+    dlab_following_terms terms = dlab_terms_of(s->last_arrival, wait, p->drain_limit);
+    dlab_terms_allow_for_faults(&terms, &s->world.faults);
+    return terms;
+}
+
+static uint64_t count_progress(const commit_run *s)
+{
+    const dlab_atomic_commit_metrics *m = s->m;
+    return (uint64_t)(m->latency.count + m->doubt_time.count + m->completion_time.count) + s->closed;
+}
+
 static int simulate(commit_run *s)
 {
     dlab_world *w = &s->world;
     int taken = arrive(s) || (dlab_wants(s->ctx, COMMIT_SERIES) && read_series(s)) ? -1 : 1;
     while (taken > 0 && s->arrived < s->rules.transactions) taken = take_step(s, INT64_MAX);
-    const int64_t end = dlab_later(dlab_ns(s->p->drain_limit), s->last_arrival);
-    while (taken > 0 && !is_settled(s)) taken = take_step(s, end);
+    if (s->arrived > 1) s->measured_until = s->last_arrival;
+    dlab_following following = dlab_following_begin(terms_of(s));
+    while (taken >= 0 && !is_settled(s)) {
+        taken = take_step(s, following.until_ns);
+        if (taken == 0 && !dlab_following_extend(&following, 1, count_progress(s))) break;
+    }
     if (taken < 0) return s->ctx->err.code;
     if (s->ctx->swarm != NULL) {
         (void)dlab_swarm_end_phase(w);
         dlab_swarm_check_world(w, -1);
         return DLAB_OK;
     }
-    return s->doubts > 0 ? dlab_world_run(w, end, false) : DLAB_OK;
+    return s->doubts > 0 ? dlab_world_run(w, following.until_ns, false) : DLAB_OK;
 }
 
 static void warn_of_locked_hot_row(const commit_run *s)
@@ -250,36 +275,10 @@ static void warn_of_locked_hot_row(const commit_run *s)
                   "only a lower bound");
 }
 
-/* A block that no repair would end is a result, which `unresolved` reports. */
-static void warn_of_unfinished_block(const commit_run *s)
-{
-    const dlab_faults *f = &s->world.faults;
-    if (s->p->termination == ASKS_NOBODY || s->p->restart.kind < 0 || s->p->partition.kind < 0) return;
-    for (size_t k = 0; k < f->count; k++)
-        if (f->processes[k].active && f->processes[k].ends_at == INT64_MAX) return;
-    dlab_happened(s->ctx, "drain_limit", s->m->unresolved > 0 && s->m->blocked_transactions > 0,
-                  "the run ends while transactions are in doubt, so doubt_time and lock_time are too low: "
-                  "raise drain_limit");
-}
-
-/* Report the transactions that no node has decided. */
-static void warn_of_undecided(const commit_run *s)
-{
-    const double committed = (double)s->m->committed;
-    const double failed = (double)(s->m->aborts + s->m->inconsistent);
-    const dlab_request_fates fates = { .succeeded = committed,
-                                       .failed = failed,
-                                       .open = s->arrived - committed - failed,
-                                       .counts_open = true,
-                                       .noun = "transactions",
-                                       .remedy = "see unresolved, and raise drain_limit if the faults end" };
-    dlab_account_for_unfinished(s->ctx, &fates);
-}
-
 static int measure(commit_run *s)
 {
     dlab_atomic_commit_metrics *m = s->m;
-    const double length = (double)now(s) * 1e-9;
+    const double length = dlab_seconds(s->arrived > 1 ? s->last_arrival : now(s));
     warn_of_locked_hot_row(s);
     for (uint32_t id = 0; id < s->arrived; id++) {
         const commit_monitor *x = &s->monitors[id];
@@ -291,8 +290,6 @@ static int measure(commit_run *s)
         m->inconsistent += x->committed && x->aborted;
         m->blocked_transactions += x->stalled != 0;
     }
-    warn_of_unfinished_block(s);
-    warn_of_undecided(s);
     for (uint32_t i = 0; i < s->protocol.nodes; i++)
         m->crashes += s->world.nodes[i].lives - 1 + !s->world.running[i];
     if (s->first_hot_wait > 0) {
@@ -300,7 +297,9 @@ static int measure(commit_run *s)
         note_gap(s, s->last_hot_abort - s->first_hot_wait);
     }
     m->success_ratio = (dlab_ratio){ (double)m->committed, s->arrived };
-    m->throughput = length > 0 ? (double)m->committed / length : NAN;
+    const int64_t decided = m->committed + m->aborts + m->inconsistent;
+    m->unanswered = (dlab_ratio){ (double)(s->arrived - decided), s->arrived };
+    m->throughput = length > 0 ? (double)s->measured_commits / length : NAN;
     m->in_doubt = length > 0 ? s->doubt_area / length / s->rules.participants : NAN;
     m->hot_outage = s->p->hot_fraction > 0 ? (double)s->longest_gap * 1e-9 : NAN;
     m->messages = (int64_t)s->world.net.sent;
@@ -359,7 +358,9 @@ static void account_for_crash(const commit_run *s, dlab_ctx *ctx)
 int dlab_atomic_commit_run(const dlab_atomic_commit_params *p, dlab_atomic_commit_bugs bugs,
                            dlab_atomic_commit_metrics *m, dlab_violations *violations, dlab_ctx *ctx)
 {
-    commit_run s = { .rules = dlab_atomic_commit_rules_of(p, bugs), .p = p, .m = m, .ctx = ctx };
+    commit_run s = {
+        .rules = dlab_atomic_commit_rules_of(p, bugs), .p = p, .m = m, .ctx = ctx, .measured_until = INT64_MAX
+    };
     dlab_fault_row rows[COMMIT_PARTICIPANTS_MAX + COMMIT_COORDINATORS_MAX + 1];
     s.protocol = dlab_atomic_commit_core(&s.rules);
     if (open_run(&s)) return ctx->err.code;

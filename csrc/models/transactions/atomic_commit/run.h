@@ -69,7 +69,7 @@ typedef struct dlab_atomic_commit_params {
 } dlab_atomic_commit_params;
 
 typedef struct dlab_atomic_commit_metrics {
-    dlab_ratio success_ratio;
+    dlab_ratio success_ratio, unanswered;
     int64_t committed, aborts, inconsistent, blocked_transactions, unresolved;
     double throughput, in_doubt, hot_outage;
     dlab_histogram latency, completion_time, doubt_time, lock_time;
@@ -117,6 +117,7 @@ typedef struct commit_run {
     uint64_t tosses, splits;
     uint32_t locks[COMMIT_PARTICIPANTS_MAX + 1]; /* for a scene: transactions in doubt, by node */
     int64_t faults, doubts;
+    int64_t measured_until, measured_commits; /* ns: the last arrival, unless it is the only one */
     uint32_t arrived, closed, repaired;
     bool planned_done;
     int64_t last_arrival, last_hot_commit, longest_gap; /* ns */

@@ -149,9 +149,10 @@ const dlab_field dlab_saga_fields[] = {
                .doc =
                    "Largest total of crashes by step_crash, lost and duplicated messages, lost callbacks and "
                    "failures after the pivot in a run: the scope of an enumeration."),
-    DLAB_FIELD(fields_params, drain_limit, LONG_TIMER, .dflt = 86400, .low = 0.1, .high = 1e6,
-               .label = "Drain time limit",
-               .doc = "Longest time that a run continues after its last saga has arrived."),
+    DLAB_FIELD(fields_params, drain_limit, LONG_TIMER, DLAB_OFF(INFINITY), .dflt = INFINITY, .low = 0.1,
+               .high = 1e6, .label = "Drain time limit",
+               .doc = "Longest time that a run continues after its last saga has arrived. None: "
+                      "as long as sagas make progress."),
     DLAB_FIELD(fields_params, recovery_limit, DLAB_OFF(0), .dflt = 5e6, .min = 1, .max = 1e15, .low = 1e4,
                .high = 5e6, .log_scale = true, .label = "Limit on saga recoveries",
                .doc =
@@ -183,7 +184,9 @@ const dlab_field dlab_saga_metric_fields[] = {
           .doc = "Stuck sagas that were handed to an operator."),
     COUNT(unnoticed, .label = "Unnoticed stuck sagas", .doc = "Stuck sagas that nobody knows of."),
     COUNT(unfinished, .label = "Unfinished sagas",
-          .doc = "Sagas that were still under way at drain_limit or recovery_limit."),
+          .doc = "Sagas that were still under way when the run ended."),
+    DLAB_FIELD(fields_metrics, unanswered, DLAB_MEASURED_SHARE, .label = "Unanswered requests",
+               .doc = "Share of the sagas that never end: they are stuck or unfinished."),
     COUNT(torn, .label = "Sagas that broke atomicity",
           .doc = "Sagas that ended with neither exactly one effect of each step nor none at all."),
     COUNT(imbalance, .label = "Total error of row values",

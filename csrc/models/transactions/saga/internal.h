@@ -93,9 +93,10 @@ typedef struct saga_run {
     saga_link *links; /* by sender and receiver; NULL without a fault plan */
     size_t held;      /* events held at all nodes */
     uint32_t steps, services, keys, arrived, active_count, open, message_ids, idle_events;
-    int64_t busy, faults, deadline_ns, up_ns, polls;
+    int64_t busy, faults, up_ns, polls;
     int64_t recoveries; /* timeouts of sagas, and their waits for a restart */
     bool hit_recovery_limit;
+    uint64_t progress; /* rises when a step is first done or undone, and when a saga stops */
     int64_t window_ns, window_messages, window_polls, window_timers;
     uint64_t tosses;
     uint32_t passed;                      /* for a scene: all sagas up to this one have stopped */

@@ -1,7 +1,6 @@
 /* What a run reports: its trace, who read whose writes, its load over time, and the audit at the end. */
 #include <stdlib.h>
 
-#include "engine/frame/unfinished.h"
 #include "models/transactions/saga/internal.h"
 
 uint32_t dlab_saga_trace(saga_run *e, dlab_trace_row item)
@@ -36,6 +35,7 @@ static void observe_write(saga_run *e, uint32_t n, uint32_t step, bool stands)
                                          node_of(e, step), -1, 0, n, step + 1 });
     if (v->stands == stands) return;
     v->stands = stands;
+    e->progress++;
     if (stands) {
         v->below = *top;
         v->above = 0;
@@ -66,6 +66,7 @@ void dlab_saga_observe(saga_run *e, uint32_t n, saga_output out)
 {
     dlab_saga_metrics *m = e->m;
     if (out.what >= OUT_APPLY && out.what <= OUT_CONFLICT) e->jobs[n].moved_ns = now(e);
+    e->progress += out.what == OUT_STOP;
     if (out.what == OUT_STOP) observe_stop(e, n);
     if (out.what == OUT_READ) observe_read(e, n, out.message.step);
     if (out.what == OUT_APPLY || out.what == OUT_REVERT)
@@ -152,6 +153,7 @@ static void check_saga(saga_run *e, uint32_t n)
     dlab_ratio_add(&m->stuck_fraction, stuck, 1);
     if (e->p->notify != SAGA_SILENT && saga_ended(&j->saga))
         dlab_ratio_add(&m->uninformed_fraction, j->known_ns < 0, 1);
+    dlab_ratio_add(&m->unanswered, !saga_ended(&j->saga), 1);
     m->unfinished += pending;
     m->stuck_sagas += stuck;
     m->parked += phase == SAGA_PARKED;
@@ -193,18 +195,4 @@ void dlab_saga_check_outcome(saga_run *e)
     m->polls_per_saga = (dlab_ratio){ (double)e->polls, e->arrived };
     m->poll_rate = e->p->arrival_rate * (double)e->polls / e->arrived;
     count_couplings(e);
-    const double completed = m->success_ratio.num;
-    const dlab_request_fates fates = { .succeeded = completed,
-                                       .failed = e->arrived - completed - (double)m->unfinished,
-                                       .open = (double)m->unfinished,
-                                       .counts_open = true,
-                                       .noun = "sagas",
-                                       .remedy =
-                                           "see unfinished, which drain_limit and recovery_limit affect" };
-    if (dlab_account_for_unfinished(e->ctx, &fates) || e->hit_recovery_limit) return;
-    dlab_account_for_backlog(e->ctx, &(dlab_final_backlog){ .open = (double)m->unfinished,
-                                                            .total = e->arrived,
-                                                            .what = "sagas were unfinished",
-                                                            .times = "latency and completion_time",
-                                                            .parameter = "drain_limit" });
 }

@@ -4,10 +4,12 @@
  * which includes a durable inbox. A reply that it has taken but not logged when it crashes is always lost. */
 #include "engine/frame/account.h"
 #include "engine/frame/load_changes.h"
+#include "engine/sim/patience.h"
 #include "models/transactions/saga/internal.h"
 
-enum { QUEUE_FIRST = 64 };     /* initial capacity of the workers' queue */
-enum { RECOVERIES_FREE = 10 }; /* for each saga that ends, beyond recovery_limit */
+enum { QUEUE_FIRST = 64 };       /* initial capacity of the workers' queue */
+enum { RECOVERIES_FREE = 10 };   /* for each saga that ends, beyond recovery_limit */
+enum { ATTEMPTS_AWAITED = 100 }; /* of one step, before a run without any progress counts as stalled */
 
 static uint32_t receiver(const saga_run *e, saga_message m)
 {
@@ -255,8 +257,6 @@ static void arrive(saga_run *e)
     if (n < p->sagas) {
         const int64_t gap = bounded_ns(dlab_rng_exponential(&e->arrivals) / p->arrival_rate);
         plan(e, dlab_load_gap(e->ctx, now(e), gap), EVENT_ARRIVAL, 0, 0, 0);
-    } else {
-        e->deadline_ns = now(e) + dlab_ns(p->drain_limit);
     }
     if (!dlab_saga_holds(e, CENTRE, &(dlab_event){ .kind = EVENT_START, .node = n })) start(e, n);
 }
@@ -351,13 +351,15 @@ static bool overloaded(saga_run *e)
     return true;
 }
 
-/* Handle events until only faults are pending and no event waits for the end of one. */
-static void simulate(saga_run *e)
+/* Is an event pending that is not a fault, or does one wait for the end of a fault? */
+static bool has_work(const saga_run *e) { return e->scheduler.live > e->idle_events || e->held > 0; }
+
+/* Handle events up to a time, while there is work and fewer than `sagas` have arrived. */
+static void run_until(saga_run *e, int64_t until_ns, int64_t sagas)
 {
     dlab_event event;
-    while (!e->ctx->err.code && (e->scheduler.live > e->idle_events || e->held > 0) &&
-           !dlab_step(e->ctx, 1)) {
-        if (overloaded(e) || !dlab_next(&e->scheduler, e->deadline_ns, &event)) return;
+    while (!e->ctx->err.code && has_work(e) && e->arrived < sagas && !dlab_step(e->ctx, 1)) {
+        if (overloaded(e) || !dlab_next(&e->scheduler, until_ns, &event)) return;
         if (now(e) >= e->window_ns) dlab_saga_advance(e, now(e));
         if (waits(e, &event)) continue;
         switch (event.kind) {
@@ -381,6 +383,34 @@ static void simulate(saga_run *e)
         default: dlab_saga_caller_event(e, &event);
         }
     }
+}
+
+static double zero_if_off(double seconds) { return isfinite(seconds) ? seconds : 0; }
+
+/* The time in seconds that a step can need with many attempts, a restart, and the caller's last poll. */
+static double longest_wait(const saga_run *e)
+{
+    const dlab_saga_params *p = e->p;
+    const dlab_pool *pool = e->ctx->pool;
+    double step = 0;
+    for (uint32_t k = 0; k < e->steps; k++) step = fmax(step, dlab_long_draw(&e->plan[k].step_time, pool));
+    const double timer = zero_if_off(saga_orchestrated(p) ? p->timeout : p->watchdog) + p->retry_delay;
+    const double attempt =
+        step + timer + 2 * dlab_long_draw(&p->delay, pool) + dlab_long_draw(&p->fsync, pool);
+    const bool crashes = p->crash_rate > 0 || p->step_crash > 0 || isfinite(p->crash_at);
+    const double restart = crashes ? dlab_long_draw(&p->restart, pool) : 0;
+    return ATTEMPTS_AWAITED * attempt + restart + (p->notify != SAGA_SILENT ? p->poll_interval : 0);
+}
+
+static void simulate(saga_run *e)
+{
+    run_until(e, DLAB_TIME_MAX / 2, e->p->sagas);
+    dlab_following_terms terms = dlab_terms_of(now(e), longest_wait(e), e->p->drain_limit);
+    dlab_terms_allow_for_faults(&terms, &e->outages);
+    dlab_following following = dlab_following_begin(terms);
+    while (!e->ctx->err.code && !e->hit_recovery_limit &&
+           dlab_following_extend(&following, has_work(e), e->progress + (uint64_t)e->m->result_delay.count))
+        run_until(e, following.until_ns, INT64_MAX);
 }
 
 static int open_sampler(dlab_sampler *sampler, const dlab_distribution *d, dlab_ctx *ctx)
@@ -423,12 +453,7 @@ static int open_run(saga_run *e)
 
 int dlab_saga_run(const dlab_saga_params *p, dlab_saga_bugs bugs, dlab_saga_metrics *m, dlab_ctx *ctx)
 {
-    saga_run e = { .p = p,
-                   .m = m,
-                   .bugs = bugs,
-                   .ctx = ctx,
-                   .deadline_ns = DLAB_TIME_MAX / 2,
-                   .window_ns = dlab_ns(p->progress_interval) };
+    saga_run e = { .p = p, .m = m, .bugs = bugs, .ctx = ctx, .window_ns = dlab_ns(p->progress_interval) };
     if (open_run(&e)) return ctx->err.code;
     if (dlab_scheduler_open(&e.scheduler, ctx->arena.memory, &ctx->err) == DLAB_OK &&
         dlab_saga_open_faults(&e) == DLAB_OK) {

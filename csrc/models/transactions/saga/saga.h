@@ -91,7 +91,7 @@ typedef struct dlab_saga_bugs {
 } dlab_saga_bugs;
 
 typedef struct dlab_saga_metrics {
-    dlab_ratio success_ratio, compensated_fraction, stuck_fraction;
+    dlab_ratio success_ratio, compensated_fraction, stuck_fraction, unanswered;
     dlab_histogram latency, completion_time, exposure, detection_time, resume_time, result_delay;
     int64_t stuck_sagas, parked, unnoticed, unfinished, torn, imbalance, misordered;
     int64_t dirty_reads, aborted_reads, conflicts, lock_waits, repeats, false_alarms;

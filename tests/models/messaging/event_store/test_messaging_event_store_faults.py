@@ -44,10 +44,11 @@ def test_a_projection_resumes_after_a_pause_and_begins_again_after_a_crash(fault
     assert found.lag_max == pytest.approx(lag, rel=0.02)
 
 
-def test_faults_end_with_the_input():
-    found = run(faults="kind=crash, target=each, time=1", read_source="wait_for_version", retries=1000)
+def test_a_fault_outlasts_the_input_but_none_begins_after_it():
+    outage = "kind=crash, target=each, time=1, lasts=10"
+    found = run(faults=outage, read_source="wait_for_version", retries=1000)
     assert (found.success_ratio, found.read_your_writes, found.violations) == (1, 0, 0)
-    assert "replayed_mean" not in found.theory
+    assert found.latency_max > 9.9 and "replayed_mean" not in found.theory
     with pytest.warns(dl.DistlabWarning, match="faults end at 4 s"):
         run(faults="kind=crash, node=0, time=5")
 

@@ -277,7 +277,7 @@ def test_what_does_not_fit_is_refused(params, words):
         dl.run(MODEL, **params)
 
 
-@pytest.mark.may_warn("event: when a run ended", "overload")
+@pytest.mark.may_warn("overload")
 def test_a_run_that_ends_early_has_no_closed_form_and_loses_nothing_that_is_still_retried():
     short = {"pattern": "database_first", "drain_limit": 60}
     assert "divergent_fraction" not in dl.run(MODEL, **short, writers=2, sink_time=1).theory
@@ -299,7 +299,7 @@ def test_a_day_of_futile_retries_is_refused(params):
 @pytest.mark.parametrize(
     ("params", "words"),
     [
-        (COPY | {"snapshot_rate": 1}, "takes at least"),
+        (COPY | {"snapshot_rate": 1, "drain_limit": "1d"}, "takes at least"),
         (COPY | {"snapshot_rate": 70, "crash_rate": "1/h"}, "each crash restarts"),
     ],
 )

@@ -45,7 +45,7 @@ def test_a_slow_broker_takes_as_many_times_as_long():
     assert found.publish_latency_max == pytest.approx(0.03, rel=0.01)
 
 
-@pytest.mark.parametrize("faults", [STORM, "kind=crash, target=each, time=1"])
+@pytest.mark.parametrize("faults", [STORM, "kind=crash, target=each, time=1, lasts=100"])
 @pytest.mark.parametrize("snapshot", ["never", "initial", "incremental"])
 def test_a_connector_loses_nothing_under_faults(faults, snapshot):
     table = {} if snapshot == "never" else {"snapshot_mode": snapshot, "snapshot_rows": 20_000}

@@ -130,7 +130,7 @@ def test_static_members_keep_their_partitions_only_within_the_session(how):
     assert (quick.rebalances, quick.partitions_moved) == (0, 0)
     assert quick.pause_time == pytest.approx(20.002)
     owned = quick.table("ownership")
-    assert (owned["end"] - owned["start"]).sum() == pytest.approx(12 * (202 - 20.002))
+    assert (owned["end"] - owned["start"]).sum() == pytest.approx(12 * (200 - 20.002))
     assert run(QUIET, how, roll, consumer_restart=60).partitions_moved > 0
 
 
@@ -200,7 +200,6 @@ def test_a_crash_splits_a_batch_into_repeated_and_skipped():
     assert sorted(rows(ALONE, case, commit="after")["reprocessed"].ravel()) == list(range(20))
 
 
-@pytest.mark.may_warn("event: when a run ended")
 def test_auto_commit_waits_for_the_poll():
     r = run(
         ALONE, arrival_rate=200, duration=1, heal_time=110, service=1, poll_records=20, keep="group_series"
@@ -227,7 +226,6 @@ def test_each_partition_is_a_queue_with_one_server():
     assert_mean(a["consumer_wait_mean"], 1)
 
 
-@pytest.mark.may_warn("event: when a run ended")
 def test_batches_beyond_the_poll_interval_never_commit():
     case = {"arrival_rate": 1000, "duration": 2, "heal_time": 3600, "commit": "after", "service": 0.7}
     stuck = run(ALONE, case)
@@ -248,7 +246,6 @@ def test_late_polls_are_the_tail_of_a_sum():
     assert_mean(a["late_polls"], (sums > 30).mean())
 
 
-@pytest.mark.may_warn("event: when a run ended")
 def test_poison_costs_its_waits():
     case = {"arrival_rate": 50, "duration": 100, "poison": 0.02, "max_deliveries": 5, "service": 0}
     assert_mean(rows(ALONE, case, duration=400, arrival_rate=25, reps=10)["consumer_throughput"], 0.98 / 0.08)
@@ -328,6 +325,6 @@ def test_a_rise_of_load_that_leaves_a_lag_is_an_overload():
     group = {"partitions": 3, "consumers": 3, "service": "180ms", "arrival_rate": 2, "duration": 60}
     with pytest.warns(dl.DistlabWarning, match="67.33/s arrive on average"):
         run = dl.run("messaging.partitioned_log", **group, faults=dl.fault("load", amount=50, at=5, lasts=40))
-    assert run.unconsumed > 0
+    assert run.final_lag > 2500 and run.end_to_end_max > 150
     run = dl.run("messaging.partitioned_log", **group, faults=dl.fault("load", amount=50, at=5, lasts=4))
     assert run.unconsumed == 0 and not run.warnings

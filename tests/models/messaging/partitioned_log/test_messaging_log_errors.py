@@ -23,7 +23,6 @@ BAD = {
 }
 
 
-@pytest.mark.may_warn("event: when a run ended")
 def test_each_restart_repeats_the_batch_up_to_the_bad_record():
     r = dl.run(LOG, **BAD, commit="after")
     assert r.consumer_crashes == r.failed_attempts == 100 // (4 + 6)

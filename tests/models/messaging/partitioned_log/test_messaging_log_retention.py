@@ -106,9 +106,8 @@ def test_compaction_needs_keys_that_stay_in_their_partition():
 
 @pytest.mark.filterwarnings("error:.*before a consumer is back")
 @pytest.mark.parametrize("change", ["outage", "crash"])
-@pytest.mark.may_warn("event: when a run ended")
 def test_a_run_that_ends_before_the_consumer_is_back_names_the_expired_records(change):
-    away = SMALL | {"consumers": 1, "group_change": change, "change_at": 200.5}
+    away = SMALL | {"consumers": 1, "group_change": change, "change_at": 200.5, "heal_time": 2}
     with pytest.warns(dl.DistlabWarning, match="before a consumer is back") as caught:
         r = run(**away, retention=100, consumer_restart=2000)
     assert f"({r['records_expired'] - r['consumed']:.0f})" in str(caught[0].message)
@@ -116,3 +115,5 @@ def test_a_run_that_ends_before_the_consumer_is_back_names_the_expired_records(c
     assert run(**away, retention=100, consumer_restart=500)["reset_skipped"] > 0
     assert run(**away, retention=100, consumer_restart=None)["unconsumed"] == 800
     assert run(**away, retention=DAY, consumer_restart=2000)["unconsumed"] == 800
+    followed = run(**away | {"heal_time": None}, retention=100, consumer_restart=2000)
+    assert (followed["reset_skipped"], followed["unconsumed"]) == (800, 0)

@@ -27,10 +27,8 @@ def test_fenced_batches_do_not_hold_up_the_next_transaction():
     assert run["records_pending"] == 0
 
 
-@pytest.mark.may_warn("event: still open when a run ended")
 def test_records_that_wait_for_a_transaction_are_pending():
-    with pytest.warns(dl.DistlabWarning, match="still blocks readers"):
-        run = dl.run(LOG, seed=1, hang_at=5, **EXACT)
+    run = dl.run(LOG, seed=1, hang_at=5, **EXACT)
     assert run["records_sent"] == dl.run(LOG, seed=1)["records_sent"]
     assert run["records_sent"] == run["records_acknowledged"] + run["records_pending"]
     assert 0.45 < run["success_ratio"] < 0.57

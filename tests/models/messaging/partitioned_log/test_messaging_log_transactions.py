@@ -5,7 +5,6 @@ import pytest
 
 import distlab as dl
 
-pytestmark = pytest.mark.may_warn("event: still open when a run ended")
 LOG = "messaging.partitioned_log"
 BASE = {
     "transaction_interval": 0.1,
@@ -118,9 +117,6 @@ def test_bad_input(params, text):
         run(**params)
 
 
-@pytest.mark.filterwarnings("error:.*only a lower bound")
-@pytest.mark.may_warn("event: when a run ended")
-def test_a_block_that_outlasts_the_run_warns():
-    with pytest.warns(dl.DistlabWarning, match="longest_block is only a lower bound"):
-        assert run(**HANG, transaction_timeout=300)["longest_block"] < 300
+def test_a_block_that_outlasts_the_arrivals_is_measured_to_its_end():
+    assert 300 <= run(**HANG, transaction_timeout=300)["longest_block"] < 311
     assert run(**HANG, transaction_timeout=30, heal_time=0)["longest_block"] < 41

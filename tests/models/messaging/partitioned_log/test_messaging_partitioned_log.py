@@ -62,7 +62,6 @@ def test_a_batch_holds_what_arrives_while_it_lingers(size):
 @pytest.mark.parametrize(
     ("acks", "in_flight", "cycle"), [("leader", 1, 5), ("leader", 5, 1), ("all", 1, 7), ("all", 5, 2)]
 )
-@pytest.mark.may_warn("event: still open when a run ended")
 def test_requests_in_flight_hide_the_way_but_not_the_replication(acks, in_flight, cycle):
     full = run(
         **SINGLE, arrival_rate=2000, delay="2.5ms", replica_delay="1ms", acks=acks, max_in_flight=in_flight
@@ -75,7 +74,7 @@ def test_a_broker_is_a_queue_with_constant_service():
     agrees("latency_mean", 0.002 + 0.001 + 0.0005, **SINGLE, **queue)  # Pollaczek-Khinchine at load 0.5
 
 
-@pytest.mark.parametrize(("kind", "time", "stall"), [("crash", 1, 9), ("clog", 1, 44), ("clog", 14, 31)])
+@pytest.mark.parametrize(("kind", "time", "stall"), [("crash", 1, 9.0008), ("clog", 1, 44), ("clog", 14, 31)])
 def test_one_follower_holds_writes_up_but_refuses_none(kind, time, stall):
     result = run(fault(kind, 2, time), **ONE, duration=60)
     assert result.isr_refusals == 0 and result.success_ratio == 1
@@ -114,7 +113,6 @@ def test_the_last_replica_in_sync_loses_its_disk():
     assert run(*story, **ONE, duration=40).records_lost == 0
 
 
-@pytest.mark.may_warn("event: still open when a run ended")
 def test_an_unclean_election_trades_records_for_a_leader():
     story = fault("isolate", 1, 1, duration=20), fault("isolate", 2, 1, duration=20)
     story += (fault("crash", 0, 20, disk="cached"),)
@@ -154,7 +152,6 @@ def test_a_lost_connection_reverses_the_batches_in_flight(idempotence, order):
     assert log_of(run(fault("crash", 0, 0.001), **SINGLE, **five)) == order
 
 
-@pytest.mark.may_warn("event: still open when a run ended")
 def test_errors_reorder_and_lost_packets_do_not():
     busy = {**SINGLE, "idempotence": False, "delay": "10ms", "heal_time": 100}
     lossy = run(**busy, loss=0.05)

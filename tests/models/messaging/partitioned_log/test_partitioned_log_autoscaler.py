@@ -19,7 +19,7 @@ def decisions(**changes):
 
 def test_it_recommends_the_lag_divided_by_the_target():
     _, rows = decisions(scale_tolerance=0, target_lag=50)
-    assert list(rows["time"]) == pytest.approx(range(1, 33))
+    assert list(rows["time"]) == pytest.approx(range(1, 31))
     assert list(rows["recommended"]) == list(np.clip(np.ceil(rows["consumer_lag"] / 50), 1, 12))
 
 
@@ -30,10 +30,10 @@ def test_new_consumers_work_off_the_lag():
     assert fixed["peak_consumers"] == 1
     assert fixed["final_lag"] > 4000
     assert run["peak_consumers"] == rows["consumers"].max() > 4
-    assert run["final_lag"] == run["reprocessed"] == 0
+    assert run["unconsumed"] == run["reprocessed"] == 0
+    assert decisions(target_lag=50, heal_time=2)[0]["final_lag"] == 0
 
 
-@pytest.mark.may_warn("event: when a run ended")
 def test_a_consumer_joins_after_its_startup_time():
     _, rows = decisions(target_lag=1, startup_time=5, max_replicas=3)
     assert list(rows["consumers"][:7]) == [1, 1, 1, 1, 1, 3, 3]

@@ -15,17 +15,19 @@ ROLL |= {"assignor": "cooperative_sticky"}
 
 @pytest.mark.parametrize("assignor", ["range", "cooperative_sticky"])
 def test_the_named_duration_covers_all_consumers(assignor: str) -> None:
-    roll = ROLL | {"assignor": assignor, "change_at": 10}
+    roll = ROLL | {"assignor": assignor, "change_at": 10, "heal_time": 2}
     with pytest.warns(dl.DistlabWarning, match="restarted 2 of 6 consumers: raise duration to 174 s"):
         dl.run(LOG, **roll, duration=60)
     enough, long = (dl.run(LOG, **roll, duration=t) for t in (174, 400))
     assert enough["partitions_moved"] == long["partitions_moved"]
+    followed = dl.run(LOG, **roll | {"heal_time": None}, duration=60)
+    assert followed["partitions_revoked"] == long["partitions_revoked"]
 
 
 def test_the_consumers_are_those_that_the_autoscaler_has_left() -> None:
     scaled = {"autoscaler": "target", "min_replicas": 2, "target_lag": 1000, "scale_down_window": 10}
     with pytest.warns(dl.DistlabWarning, match="restarted 1 of 2 consumers"):
-        dl.run(LOG, **ROLL, **scaled, change_at=100, duration=120)
+        dl.run(LOG, **ROLL, **scaled, change_at=100, duration=120, heal_time=2)
 
 
 def test_the_lines_of_find_complete_the_restart() -> None:
@@ -57,7 +59,7 @@ def test_a_change_meets_the_group_that_the_plan_has_made(change: str, count: int
 
 def test_the_consumers_are_those_of_the_plan() -> None:
     with pytest.warns(dl.DistlabWarning, match="restarted 2 of 9 consumers"):
-        scaled_to(9, duration=100)
+        scaled_to(9, duration=100, heal_time=2)
 
 
 def test_a_change_of_a_removed_consumer_warns() -> None:
@@ -70,11 +72,8 @@ def test_consumers_that_are_removed_meanwhile_need_no_restart() -> None:
 
 
 def test_a_consumer_that_still_finishes_its_batch_has_not_restarted() -> None:
-    with (
-        pytest.warns(dl.DistlabWarning, match="not yet consumed"),
-        pytest.warns(dl.DistlabWarning, match="restarted 0 of 6 consumers"),
-    ):
-        dl.run(LOG, **ROLL, service=dl.constant(40), change_at=10, duration=30)
+    with pytest.warns(dl.DistlabWarning, match="restarted 0 of 6 consumers"):
+        dl.run(LOG, **ROLL, service=dl.constant(40), heal_time=2, change_at=10, duration=30)
 
 
 def test_busy_consumers_stay_if_the_plan_wants_them_again() -> None:

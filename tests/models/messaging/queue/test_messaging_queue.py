@@ -357,16 +357,13 @@ def test_settings_without_effect_are_refused(params: dict[str, Any], words: str)
         run(ONE | params)
 
 
-@pytest.mark.parametrize(
-    ("params", "words"),
-    [
-        ({"visibility_timeout": None, "ack_loss": 0.1}, "stay locked"),
-        ({"initial_messages": 1000}, "about 1000 s"),
-    ],
-)
-def test_settings_that_mislead_give_a_warning(params: dict[str, Any], words: str) -> None:
-    with pytest.warns(Warning, match=words):
-        run(ONE | params)
+def test_locks_that_never_expire_give_a_warning() -> None:
+    with pytest.warns(Warning, match="stay locked"):
+        run(ONE | {"visibility_timeout": None, "ack_loss": 0.1})
+
+
+def test_a_long_backlog_is_worked_off() -> None:
+    assert run(ONE | {"initial_messages": 1000})["latency_max"] == pytest.approx(1000, abs=5)
 
 
 def test_no_closed_form_without_messages() -> None:

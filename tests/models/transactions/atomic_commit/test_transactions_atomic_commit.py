@@ -162,7 +162,8 @@ def test_the_others_free_the_hot_row_after_a_timeout(protocol):
 def test_transactions_in_doubt_follow_littles_law():
     run = dl.run(VETOED, transaction_count=10_000, vote_no=0, delay="10ms", fsync="0.1ms", seed=1)
     assert run["in_doubt"] == pytest.approx(100 * 0.0201, rel=0.04)  # four standard errors of the rate
-    assert run["in_doubt"] == pytest.approx(run["throughput"] * run["doubt_time_mean"])
+    # About two transactions are open at the last arrival, where both rates end.
+    assert run["in_doubt"] == pytest.approx(run["throughput"] * run["doubt_time_mean"], rel=2 / 10_000)
 
 
 STORM = {
@@ -243,11 +244,13 @@ def test_a_crash_between_prepare_and_commit_blocks(protocol: str) -> None:
 
 
 def test_the_series_adds_up_to_the_metrics():
-    run = dl.run(VETOED, transaction_count=200, crash_step="send_commit", restart=3, keep="series")
+    kept = ["series", "trace"]
+    run = dl.run(VETOED, transaction_count=200, crash_step="send_commit", restart=3, keep=kept)
     series = run.table("series")
-    lengths = np.diff(series["time"], append=run.committed / run.throughput)
+    lengths = np.diff(series["time"], append=run.table("trace")["time"][-1])
     assert lengths @ series["arrival_rate"] == pytest.approx(200)
     assert lengths @ series["throughput"] == pytest.approx(run.committed)
-    assert np.average(series["in_doubt"], weights=lengths) == pytest.approx(run.in_doubt)
+    doubts = run.histogram("doubt_time")[1].sum() / 5  # of one participant
+    assert lengths @ series["in_doubt"] == pytest.approx(doubts * run.doubt_time_mean)
     assert lengths @ (6 - series["nodes_up"]) == pytest.approx(3)
     assert run.timeouts > 0 == dl.run(VETOED, **ONE).timeouts

@@ -196,7 +196,6 @@ def test_polls_and_callbacks():
 @pytest.mark.parametrize(
     "source", [{"notify": "poll", "poll_interval": 30}, {"loss": 1, "timeout": 30, "pivot": 1}]
 )
-@pytest.mark.may_warn("event: still open when a run ended")
 def test_an_outage_makes_timers_fire_together_unless_they_have_jitter(source):
     waiting = JOBS | {"step_time": "1000s", "sagas": 300, "persistence": "full", "drain_limit": 200} | source
     outage = waiting | {"crash_at": 60, "restart": 40}

@@ -57,7 +57,6 @@ def test_degraded_links_equal_loss():
     assert ways.expect("success_ratio") == pytest.approx(0.9**3)
 
 
-@pytest.mark.may_warn("event: when a run ended")
 def test_a_service_that_never_returns_leaves_sagas_unfinished():
     for design in ({}, EVENTS):
         found = run({"kind": "crash", "node": 2, "time": 0}, **ONE, **design, drain_limit=1000)
@@ -114,13 +113,12 @@ def test_what_is_refused():
             run(sagas=1, **idle)
 
 
-@pytest.mark.may_warn("event: when a run ended")
 def test_a_saga_that_never_ends_stops_the_run_at_its_first_timeout_beyond_the_limit():
     dead = {"kind": "crash", "node": 1, "time": 0}
     with pytest.warns(dl.DistlabWarning, match="recovery_limit after 330 s, with 1 of 1 sagas open"):
         found = run(dead, **ONE, recovery_limit=10)
     assert (found["unfinished"], found["violations"]) == (1, 0)
-    assert run(dead, **ONE, recovery_limit=None)["messages"] == 1 + 86400 // 30
+    assert run(dead, **ONE, recovery_limit=None, drain_limit="1d")["messages"] == 1 + 86400 // 30
 
 
 @pytest.mark.parametrize("persistence", ["step", "full"])
@@ -128,7 +126,6 @@ def test_a_saga_that_never_ends_stops_the_run_at_its_first_timeout_beyond_the_li
     "storm",
     [{"step_crash": 0.05}, {"workers": 10, "faults": "kind=crash, node=0, rate=2, lasts=0.2", "timeout": 1}],
 )
-@pytest.mark.may_warn("event: still open when a run ended")
 def test_a_storm_of_recoveries_ends_soon_and_says_so(storm, persistence):
     with pytest.warns(dl.DistlabWarning, match="stopped at recovery_limit"):
         found = run(**storm, persistence=persistence, recovery_limit=20_000, budget={"steps": 10**6})

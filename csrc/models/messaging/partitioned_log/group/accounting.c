@@ -1,6 +1,4 @@
 /* The accounting of a consumer group: what became of each record, who read each partition, and the lag. */
-#include "engine/frame/unfinished.h"
-#include "engine/sim/cut_short.h"
 #include "models/messaging/partitioned_log/group/internal.h"
 
 static int64_t least(int64_t a, int64_t b) { return a < b ? a : b; }
@@ -17,9 +15,17 @@ static void take_sample(group_run *w, int64_t now)
 
 void dlab_consumers_count(group_run *w, int64_t now)
 {
-    while (now >= w->intervals.end) {
+    const int64_t series_end = w->log->series_end_ns;
+    while (least(now, series_end) >= w->intervals.end) {
         take_sample(w, w->intervals.end);
         if (dlab_step(w->log->ctx, 1 + w->log->partitions / 64) || dlab_intervals_next(&w->intervals)) return;
+    }
+    if (now > series_end && !w->has_closed_series) {
+        w->has_closed_series = true;
+        w->m->final_lag = w->lag;
+        take_sample(w, series_end);
+        (void)dlab_intervals_close(&w->intervals, series_end);
+        w->intervals.end = INT64_MAX;
     }
     const int64_t until = least(now, w->log->stop_ns);
     dlab_ratio_add(&w->m->consumer_lag, (double)w->lag, dlab_seconds(until - w->counted_ns));
@@ -86,6 +92,7 @@ void dlab_consumers_done(group_run *w, uint32_t record)
     }
     *mark_of(w, record) |= DONE;
     w->m->consumed++;
+    w->log->progress++;
     w->m->consumer_throughput.num += now <= w->log->stop_ns;
     w->sample.consumer_throughput.num++;
     const int64_t latency = now - w->log->records[record].created;
@@ -112,6 +119,7 @@ static void effect(group_run *w, uint32_t c, uint32_t p, int64_t offset)
     } else if (!(*mark & GIVEN_UP)) {
         dlab_ctx *ctx = w->log->ctx;
         *mark |= GIVEN_UP;
+        w->log->progress++;
         note(w, DLAB_LOG_SET_ASIDE, c, p, offset);
         show_slot(w, p, offset, "set aside");
         if (w->p->dead_letter)
@@ -121,7 +129,7 @@ static void effect(group_run *w, uint32_t c, uint32_t p, int64_t offset)
 
 static void count_pause(group_run *w, const partition_progress *r, int64_t until)
 {
-    const double pause = dlab_seconds(until - r->paused_ns);
+    const double pause = fmax(dlab_seconds(until - r->paused_ns), 0);
     w->m->pause_time += pause / w->log->partitions;
     w->m->longest_pause = fmax(w->m->longest_pause, pause);
 }
@@ -185,6 +193,7 @@ void dlab_consumers_on_update(void *self, dlab_group_update update, uint32_t c, 
     case DLAB_GROUP_SHARED: dlab_log_break(w->log, DLAB_LOG_ONE_OWNER); break;
     case DLAB_GROUP_ADVANCED:
         add_lag(w, -value);
+        w->log->progress += value > 0;
         dlab_log_tally(w->log, DLAB_LOG_OFFSETS_COMMITTED, value);
         if (now <= w->log->stop_ns) w->m->committed_throughput.num += (double)value;
         note(w, DLAB_LOG_OFFSET_SAVED, c, p, w->group.committed[p]);
@@ -315,36 +324,16 @@ int64_t dlab_consumers_backlog(void *self)
     return w->lag + w->backlog + (w->redrive_left < 0 ? (int64_t)w->dead_letters.count : w->redrive_left);
 }
 
-/* Is a backlog left in a partition that got more records than one consumer can process, although the average
- * partition did not? A run without heal_time does not ask the group to catch up. */
-static bool has_hot_backlog(const group_run *w)
+bool dlab_consumers_is_busy(void *self)
 {
-    const dlab_topic *log = w->log;
-    const double each = dlab_consumers_record_time(w->p, log->ctx->pool), time = dlab_seconds(log->stop_ns);
-    double work = 0;
-    bool hot = false;
-    for (uint32_t p = 0; p < log->partitions; p++) {
-        const partition_progress *r = &w->progress[p];
-        const int64_t next = r->reached > w->group.committed[p] ? r->reached : w->group.committed[p];
-        work += (double)r->end * each;
-        hot |= (double)r->end * each > time && r->end - next >= DLAB_CONSUMERS_BACKLOG_LEAST;
+    group_run *w = self;
+    const uint32_t count = w->group.rules.consumers;
+    if (w->moved == NULL) {
+        w->moved = dlab_alloc(w->log->ctx, dlab_marks_words(count), sizeof *w->moved);
+        if (w->moved == NULL) return false;
+        for (uint32_t c = 0; c < count; c++) outdate_backlog(w, c);
     }
-    return hot && work <= time * log->partitions && log->end_ns > log->stop_ns;
-}
-
-/* Warn of the records that the group has not reached, unless the run does not ask it to catch up. */
-static void account_for_backlog(const group_run *w)
-{
-    const dlab_consumers_metrics *m = w->m;
-    const bool is_hot = has_hot_backlog(w);
-    dlab_cut_short(w->log->ctx, is_hot, "with a backlog in a hot partition", "consumer_wait and end_to_end");
-    if (is_hot || w->log->end_ns == w->log->stop_ns) return;
-    dlab_account_for_backlog(w->log->ctx,
-                             &(dlab_final_backlog){ .open = (double)m->unconsumed,
-                                                    .total = (double)(m->consumed + m->unconsumed),
-                                                    .what = "records were not yet consumed",
-                                                    .times = "end_to_end and consumer_wait",
-                                                    .parameter = "heal_time" });
+    return dlab_consumers_backlog(w) > 0 || w->changes_due > 0 || dlab_consumers_is_rebalancing(w);
 }
 
 void dlab_consumers_finish(void *self)
@@ -352,20 +341,22 @@ void dlab_consumers_finish(void *self)
     group_run *w = self;
     dlab_consumers_metrics *m = w->m;
     const int64_t end = w->log->end_ns;
-    dlab_consumers_count(w, end);
-    take_sample(w, end);
-    if (w->log->ctx->err.code || dlab_intervals_close(&w->intervals, end)) return;
+    dlab_consumers_count(w, end + 1);
+    if (w->log->ctx->err.code) return;
     dlab_consumers_account_for_roll(w); /* while partitions still have their owners */
     for (uint32_t p = 0; p < w->log->partitions; p++) {
         end_ownership(w, p, end);
         count_pause(w, &w->progress[p], end);
     }
     count_fates(w);
-    account_for_backlog(w);
+    dlab_happened(
+        w->log->ctx, "unconsumed", isinf(w->log->p->heal_time) && m->unconsumed > 0,
+        "the consumer group is stuck: %lld of %lld records are not processed, and end_to_end covers "
+        "only the others",
+        (long long)m->unconsumed, (long long)(m->consumed + m->unconsumed));
     dlab_consumers_account_for_poison(w);
     if (m->records_skipped > 0 && w->p->commit != DLAB_COMMIT_BEFORE)
         dlab_log_break(w->log, DLAB_LOG_NOTHING_SKIPPED);
-    m->final_lag = w->lag;
     m->consumer_throughput.den = m->committed_throughput.den = dlab_seconds(w->log->stop_ns);
     if (w->log->port != NULL) {
         m->consumer_throughput = dlab_log_rate(w->log, DLAB_LOG_RECORDS_CONSUMED);

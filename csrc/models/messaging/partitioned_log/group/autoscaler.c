@@ -72,7 +72,7 @@ void dlab_consumers_autoscale(group_run *w)
         after(w, 0, STOP, c, 0);
     }
     const dlab_consumers_decision row = { dlab_seconds(now), w->lag, s->recommended, s->ready, s->starting };
-    if (now % dlab_ns(w->scaler.scale_period) == 0)
+    if (now % dlab_ns(w->scaler.scale_period) == 0 && now <= w->log->series_end_ns)
         (void)dlab_emit(w->log->ctx, dlab_log_table(w->log, "autoscaling"), &row);
     await_autoscaler(w);
 }

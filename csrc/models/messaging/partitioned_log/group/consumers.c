@@ -1,6 +1,9 @@
 /* Starts, crashes, heartbeats and sessions of consumers. Only heartbeats that change something are simulated,
  * so a stable group costs nothing while it is idle. */
+#include <distlab/real.h>
+
 #include "engine/frame/account.h"
+#include "engine/sim/patience.h"
 #include "models/messaging/partitioned_log/group/internal.h"
 
 /* In a group that is no larger, all consumers react to every change. */
@@ -168,6 +171,7 @@ static void on_event(void *self, const dlab_event *e)
     }
     dlab_consumers_count(w, e->time);
     if (e->kind <= REQUEST) me->busy = false;
+    w->changes_due -= e->kind == START || e->kind == STOP;
     switch (e->kind) {
     case ATTEMPT: dlab_consumers_attempted(w, c, attempt_record(e)); break;
     case REQUEST: dlab_consumers_requested(w, c, request_step(e)); break;
@@ -185,7 +189,10 @@ static void on_event(void *self, const dlab_event *e)
         dlab_group_expire(&w->group, expiry_session(e));
         break;
     case START: start(w, c); break;
-    case STOP: w->group.members[c].closing = w->group.members[c].running; break;
+    case STOP:
+        w->group.members[c].closing = w->group.members[c].running;
+        w->log->progress++;
+        break;
     case CHANGE: change(w); break;
     case GATHERED: end_initial_delay(w); break;
     case REDRIVE: dlab_consumers_redrive(w, redrive_tried(e), redrive_total(e)); break;
@@ -295,6 +302,23 @@ static void begin(group_run *w)
     }
 }
 
+/* Tell the log for how long a working group can finish no record: while it replaces a member, and then
+ * repeats a batch and the attempts at one record. */
+static void allow_for_waits(const group_run *w)
+{
+    const dlab_consumers_params *p = w->p;
+    const dlab_pool *pool = w->log->ctx->pool;
+    const double retries = p->max_deliveries > 0 ? (double)p->max_deliveries - 1 : 1;
+    const double attempt = dlab_long_draw(&p->service, pool) + p->poll_cost;
+    const double backoff = fmin(p->redelivery_delay * dlab_pow(p->redelivery_growth, retries - 1), 1e9);
+    const double batch = (double)p->poll_records * dlab_consumers_record_time(p, pool);
+    const double rebalance = p->session_timeout + fmax(p->consumer_restart, 0) + p->initial_rebalance_delay +
+                             p->assign_cost + (p->group_change == DLAB_CHANGE_ROLL ? p->roll_interval : 0);
+    dlab_log_allow_wait(w->log, p->redrive_at, rebalance + batch + attempt + retries * (attempt + backoff));
+    if (p->dependency_outage > 0) /* the last backoff can outlast the outage */
+        dlab_log_allow_wait(w->log, p->dependency_fails_at + p->dependency_outage * p->redelivery_growth, 0);
+}
+
 int dlab_consumers_open(dlab_topic *log, const dlab_consumers_params *p, bool uncaught_errors,
                         dlab_consumers_metrics *m)
 {
@@ -343,6 +367,7 @@ int dlab_consumers_open(dlab_topic *log, const dlab_consumers_params *p, bool un
                                  .readable = on_readable,
                                  .measure = dlab_consumers_measure,
                                  .backlog = dlab_consumers_backlog,
+                                 .is_busy = dlab_consumers_is_busy,
                                  .finish = dlab_consumers_finish,
                                  .close = on_close };
     w->part = dlab_log_attach(log, &part);
@@ -350,6 +375,7 @@ int dlab_consumers_open(dlab_topic *log, const dlab_consumers_params *p, bool un
     log->has_readers = log->shows_readers = true;
     dlab_log_show_partitions(log);
     if (recording(w)) dlab_consumers_open_scene(w);
+    allow_for_waits(w);
     begin(w);
     dlab_consumers_open_autoscaler(w);
     return ctx->err.code;

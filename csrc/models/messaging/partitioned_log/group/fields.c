@@ -215,7 +215,8 @@ const dlab_field dlab_consumers_metric_fields[] = {
            .doc = "Offsets between the committed ones and the high watermarks, averaged over `duration`."),
     METRIC(peak_lag, .extreme = DLAB_LARGEST, DLAB_COUNTED, .label = "Peak consumer lag",
            .doc = "Largest consumer lag."),
-    METRIC(final_lag, DLAB_COUNTED, .label = "Final consumer lag", .doc = "Consumer lag at the end."),
+    METRIC(final_lag, DLAB_COUNTED, .label = "Final consumer lag",
+           .doc = "Consumer lag at the end of duration, or of heal_time if that is set."),
     METRIC(drain_time, MEASURED_SECONDS, .label = "Catch-up time after an outage",
            .doc = "Time from the first assignment after group_change=outage until every consumer has caught "
                   "up; NaN without one, or if the run ends first. For a lag with another cause, see "

@@ -105,13 +105,13 @@ typedef struct group_run {
     int64_t *expiry_ns;           /* by session; 0: its heartbeats are arriving */
     double *ids;                  /* by session: the random part of its member id */
     uint32_t part, first_node, behind, running;
-    bool begun, outage;
+    bool begun, outage, has_closed_series;
     bool selective;      /* a change makes only the consumers react that it concerns, not all */
     bool changed;        /* all consumers have to react */
     uint64_t *concerned; /* the set of single consumers that have to */
     bool some_concerned;
     bool members_shown; /* a scene has the coordinator's current state */
-    uint64_t *moved;    /* in a graph: the set of consumers whose `backlog` is out of date */
+    uint64_t *moved;    /* the set of consumers whose `backlog` is out of date; NULL until it is needed */
     int64_t backlog;    /* the sum of theirs */
     bool disturbed;     /* something has happened that may repeat records */
     int64_t heartbeat_ns, counted_ns, drain_ns, lag;
@@ -132,6 +132,7 @@ typedef struct group_run {
     dlab_scaling scaling;
     uint32_t planned_size; /* `consumers`, until group_plan sets another number */
     uint32_t size_at_change;
+    uint32_t changes_due;   /* events START and STOP that are scheduled */
     int64_t stable_ns;      /* see dlab_consumers_note_if_stable */
     pending_fetch *fetches; /* by consumer and broker; NULL without fetch_wait */
 } group_run;
@@ -179,10 +180,11 @@ void dlab_consumers_each_cursor(group_run *w, uint32_t p,
 /* Call when a poll may find something new in a partition. */
 void dlab_consumers_mark_unread(group_run *w, uint32_t p);
 
-/* The hooks `moved`, `measure`, `backlog` and `finish` of the log. */
+/* The hooks `moved`, `measure`, `backlog`, `is_busy` and `finish` of the log. */
 void dlab_consumers_moved(void *self, uint32_t p, int64_t before);
 void dlab_consumers_measure(void *self);
 int64_t dlab_consumers_backlog(void *self);
+bool dlab_consumers_is_busy(void *self);
 void dlab_consumers_finish(void *self);
 
 /* Account for a record whose processing takes effect. */
@@ -223,10 +225,13 @@ void dlab_consumers_take(group_run *w, const dlab_consumers_step *step);
 /* At the end of a run, say which poison rows of group_plan have hit a record. */
 void dlab_consumers_account_for_poison(const group_run *w);
 
+/* Has a partition yet to reach the consumer that will keep it? */
+bool dlab_consumers_is_rebalancing(const group_run *w);
+
 /* Call before anything else that can cause a rebalance, so that a rolling restart is not blamed for it. */
 void dlab_consumers_note_if_stable(group_run *w);
 
-/* At the end of a run, warn of a rolling restart that has begun and is not complete. */
+/* Warn of a rolling restart that heal_time or the end of a graph has cut short. */
 void dlab_consumers_account_for_roll(const group_run *w);
 
 /* The process of a consumer has crashed or shut down: cancel its events, and schedule its restart. */
@@ -260,6 +265,7 @@ static inline bool is_poison(const group_run *w, uint32_t record)
 
 static inline void after(group_run *w, int64_t delay_ns, uint32_t kind, uint32_t c, uint64_t argument)
 {
+    w->changes_due += kind == START || kind == STOP;
     dlab_log_at(w->log, w->part, dlab_later(dlab_log_now(w->log), delay_ns), kind, c,
                 w->consumers[c].incarnation, argument);
 }

@@ -204,7 +204,7 @@ void dlab_consumers_account_for_poison(const group_run *w)
     }
 }
 
-static bool is_rebalancing(const group_run *w)
+bool dlab_consumers_is_rebalancing(const group_run *w)
 {
     const dlab_group *g = &w->group;
     for (uint32_t c = 0; c < g->rules.consumers; c++)
@@ -218,14 +218,15 @@ static bool is_rebalancing(const group_run *w)
 
 void dlab_consumers_note_if_stable(group_run *w)
 {
-    if (w->p->group_change == DLAB_CHANGE_ROLL && !is_rebalancing(w)) w->stable_ns = dlab_log_now(w->log);
+    if (w->p->group_change == DLAB_CHANGE_ROLL && !dlab_consumers_is_rebalancing(w))
+        w->stable_ns = dlab_log_now(w->log);
 }
 
 void dlab_consumers_account_for_roll(const group_run *w)
 {
     const dlab_consumers_params *p = w->p;
     const double end = dlab_seconds(w->log->end_ns);
-    if (p->group_change != DLAB_CHANGE_ROLL) return;
+    if (p->group_change != DLAB_CHANGE_ROLL || isinf(w->log->p->heal_time)) return;
     const double first = p->change_at + fmax(p->consumer_restart, 0);
     int count = 0, done = 0;
     for (uint32_t c = 0; c < w->size_at_change && !w->consumers[c].retired; c++, count++)
@@ -235,7 +236,7 @@ void dlab_consumers_account_for_roll(const group_run *w)
     const double rejoin = p->initial_rebalance_delay + 2 * (dlab_consumers_heartbeat(p) + p->assign_cost);
     const double last = first + (count - 1) * p->roll_interval;
     const bool rejoining = count > 0 && done == count && p->consumer_restart >= 0 &&
-                           dlab_seconds(w->stable_ns) <= last && is_rebalancing(w);
+                           dlab_seconds(w->stable_ns) <= last && dlab_consumers_is_rebalancing(w);
     dlab_happened(
         w->log->ctx, "roll_interval", done < count || rejoining,
         "the run ends at %g s, when the rolling restart has %s %d of %d consumers%s: raise %s %.0f s or more",

@@ -285,6 +285,7 @@ void dlab_consumers_called(group_run *w, const dlab_event *e)
 static void redrive_next(group_run *w, uint64_t tried, uint64_t total)
 {
     w->redrive_left = (int64_t)(total - tried);
+    w->log->progress++;
     if (tried == total) return;
     const int64_t next = dlab_later(dlab_log_now(w->log), dlab_sample_wait(&w->service, &w->rng));
     dlab_log_at(w->log, w->part, next, REDRIVE, 0, tried + 1, total);

@@ -51,7 +51,8 @@ void dlab_consumers_theory(const dlab_consumers_params *p, const dlab_log_params
     const double service = dlab_distribution_mean(&p->service, pool), rate = log->workload.arrival_rate;
     const double trip = 2 * dlab_distribution_mean(&log->delay, pool), load = rate * service;
     const double batch = (double)p->poll_records * service + p->poll_cost + trip;
-    const double left = log->duration + log->heal_time - p->change_at;
+    const double left = p->change_at < log->duration ? log->duration + log->heal_time - p->change_at
+                                                     : dlab_log_least_length(log) - p->change_at;
     const double handover = 2 * (dlab_consumers_heartbeat(p) + batch + trip) + p->assign_cost;
     if (2 * batch > p->poll_interval) return;
 

@@ -3,7 +3,6 @@
  * it. Records that retention or compaction has removed count as stored. */
 #include <math.h>
 
-#include "engine/frame/unfinished.h"
 #include "models/messaging/partitioned_log/log/internal.h"
 
 static const replica *best_replica(cluster *c, const partition *p)
@@ -97,19 +96,6 @@ static void count_held(cluster *c)
     c->m->records_sent = created;
 }
 
-/* Count the records that still wait for the end of their linger time. Their producer has had no reason to
- * send them yet, so they are neither successes nor failures. */
-static int64_t count_lingering(cluster *c)
-{
-    int64_t lingering = 0;
-    for (uint32_t id = 0; id < c->batches.count; id++) {
-        const batch *b = batch_at(c, id);
-        const bool is_unsent = b->state == BATCH_FRESH && b->attempts == 0;
-        if (is_unsent && b->due > c->log.end_ns && !is_coordinator(c, b->producer)) lingering += b->count;
-    }
-    return lingering;
-}
-
 void dlab_log_account(cluster *c)
 {
     dlab_log_metrics *m = c->m;
@@ -129,16 +115,7 @@ void dlab_log_account(cluster *c)
         dlab_log_break(&c->log, DLAB_LOG_CONSERVATION);
     count_held(c);
     m->throughput.den = c->p.duration;
-    const int64_t lingering = count_lingering(c);
-    m->success_ratio = (dlab_ratio){ (double)m->records_acknowledged, (double)(m->records_sent - lingering) };
+    m->success_ratio = (dlab_ratio){ (double)m->records_acknowledged, (double)m->records_sent };
+    m->unanswered = (dlab_ratio){ (double)m->records_pending, (double)m->records_sent };
     m->loss_ratio = (dlab_ratio){ (double)m->records_lost, (double)m->records_acknowledged };
-    const dlab_request_fates fates = {
-        .succeeded = (double)m->records_acknowledged,
-        .failed = (double)(m->records_refused + m->records_unknown),
-        .open = (double)(m->records_pending - lingering),
-        .counts_open = true,
-        .noun = "records",
-        .remedy = "see records_pending, and raise heal_time or lower delivery_timeout"
-    };
-    dlab_account_for_unfinished(c->log.ctx, &fates);
 }

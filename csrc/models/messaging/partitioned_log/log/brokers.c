@@ -5,6 +5,7 @@
 
 #include <distlab/disk.h>
 
+#include "engine/sim/patience.h"
 #include "models/messaging/partitioned_log/log/internal.h"
 
 static const double SLOWEST = 1e12; /* overlapping faults multiply */
@@ -116,6 +117,15 @@ static void set_fenced(cluster *c, uint32_t number, bool fenced)
     if (!fenced) b->restarting = b->crashed = false;
 }
 
+/* Seconds from a broker's last heartbeat until others lead its partitions. The controller changes every
+ * partition that has a replica there, and the brokers apply those changes as one batch. */
+static double time_to_fence(const cluster *c, uint32_t number)
+{
+    uint32_t replicas = 0;
+    for (uint32_t n = 0; seek_partition(c, number, &n); n++) replicas++;
+    return c->p.broker_session + c->p.failover_cost * replicas;
+}
+
 /* After a broker's state has changed, register it again if possible, and start or cancel its session
  * timeout. */
 static void update_session(cluster *c, uint32_t number)
@@ -128,7 +138,7 @@ static void update_session(cluster *c, uint32_t number)
     else if (b->silent_at == NEVER) b->silent_at = now(c);
     const bool silent = !b->fenced && !is_reachable(b);
     if (silent && b->session.word == 0) {
-        b->session = dlab_log_schedule(c, after(c, c->p.broker_session), ON_SESSION_END, number, 0, 0);
+        b->session = dlab_log_schedule(c, after(c, time_to_fence(c, number)), ON_SESSION_END, number, 0, 0);
     } else if (!silent && b->session.word != 0) {
         dlab_cancel(&c->log.scheduler, b->session);
         b->session.word = 0;
@@ -229,15 +239,19 @@ void dlab_log_on_power(cluster *c, const dlab_event *e)
     } else {
         const int64_t back = dlab_later(dlab_sample_wait(&c->restart, &c->crash_rng), now(c));
         stop(c, e->node, DLAB_KEEP_SYNCED, false);
-        dlab_log_schedule(c, c->p.heal_time > 0 && back > c->log.stop_ns ? c->log.stop_ns : back, ON_POWER,
-                          e->node, 1, 0);
+        c->log.resumes_ns = latest(c->log.resumes_ns, back);
+        dlab_log_schedule(c, heals(c) && back > c->log.stop_ns ? c->log.stop_ns : back, ON_POWER, e->node, 1,
+                          0);
     }
     update_session(c, e->node);
 }
 
 void dlab_log_on_fault(cluster *c, const dlab_event *e)
 {
-    (void)(fault_ends(e) ? dlab_faults_end : dlab_faults_begin)(&c->faults, fault_process(e));
+    const size_t process = fault_process(e);
+    if (fault_ends(e)) (void)dlab_faults_end(&c->faults, process);
+    else if (!follows_records(c) || now(c) < c->log.stop_ns || dlab_faults_continues(&c->faults, process))
+        (void)dlab_faults_begin(&c->faults, process);
 }
 
 void dlab_log_on_stop(cluster *c, const dlab_event *e)
@@ -295,7 +309,7 @@ int dlab_log_brokers_open(cluster *c)
             dlab_log_schedule(c, dlab_ns(c->p.power_loss_at), ON_POWER, n, 0, 0);
     }
     propagate(c, NONE);
-    if (c->p.heal_time > 0) dlab_log_schedule(c, c->log.stop_ns, ON_STOP, 0, 0, 0);
+    if (heals(c)) dlab_log_schedule(c, c->log.stop_ns, ON_STOP, 0, 0, 0);
     if (failed(c)) return c->log.ctx->err.code;
     if (dlab_faults_open(&c->faults, c->p.faults, rows, dlab_fault_rate_rows(&rates, rows), &host))
         return host.ctx->err.code;

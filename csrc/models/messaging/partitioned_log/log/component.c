@@ -151,32 +151,6 @@ static void on_stored(void *self, uint32_t number, int64_t before)
         dlab_port_undo(x->c->log.port, x->payloads.rows[v->slots[k].record].value);
 }
 
-/* Records that the high watermark may still pass, or that the next election may take back. */
-static int64_t unsettled_offsets(const cluster *c, const partition *p)
-{
-    const int64_t readable = c->log.views[p->number].end;
-    const replica *leader = leader_of(p);
-    if (leader != NULL) return latest(end_of(leader) - readable, readable - end_of(leader));
-    int64_t most = 0;
-    for (const replica *r = p->replicas; r < p->replicas + c->rules.replicas; r++)
-        most = latest(most, end_of(r) - readable);
-    return most;
-}
-
-/* Records in requests that a broker has yet to serve. */
-static int64_t count_unserved(cluster *c)
-{
-    int64_t sum = 0;
-    for (list_place *at = c->sending, *next; at != NULL; at = next) {
-        const connection *k = OWNER(connection, sending, at);
-        next = at->next;
-        if (k->served == k->request_parts.count) list_leave(at);
-        for (uint32_t i = k->served; !k->broken && i < k->request_parts.count; i++)
-            sum += request_part_at(k, i)->entry.records;
-    }
-    return sum;
-}
-
 static int64_t count_backlog(void *self)
 {
     cluster *c = ((log_component *)self)->c;
@@ -185,11 +159,11 @@ static int64_t count_backlog(void *self)
         if (part->backlog != NULL) sum += part->backlog(part->self);
     const uint32_t count = c->log.partitions;
     for (uint32_t n = 0; (n = dlab_marks_next(c->unsettled, n, count)) < count; n++) {
-        const int64_t offsets = unsettled_offsets(c, &c->partitions[n]);
+        const int64_t offsets = dlab_log_unsettled_offsets(c, &c->partitions[n]);
         if (offsets == 0) dlab_marks_remove(c->unsettled, n);
         sum += offsets;
     }
-    return sum + (c->p.acks == DLAB_LOG_ACKS_NONE ? count_unserved(c) : 0);
+    return sum + (c->p.acks == DLAB_LOG_ACKS_NONE ? dlab_log_count_unserved(c) : 0);
 }
 
 /* --- The run -------------------------------------------------------------------------------------------- */
@@ -274,5 +248,5 @@ void dlab_log_serve_graph(cluster *c)
     x->c = c;
     x->part = dlab_log_attach(log, &part);
     if (failed(c) || dlab_port_serve(log->ctx, &server) || catch_up(c, log->port->end)) return;
-    log->stop_ns = log->end_ns = log->port->end;
+    log->stop_ns = log->series_end_ns = log->end_ns = log->port->end;
 }

@@ -145,8 +145,10 @@ const dlab_field dlab_log_fields[] = {
                  "aborted instead."),
     FIELD(duration, SECONDS, .dflt = 10, .low = 1, .high = 600, .group = "Run", .label = "Run length",
           .doc = "Simulated time in which records are produced."),
-    FIELD(heal_time, .unit = "s", .dflt = 2, .max = 1e7, .high = 60, .label = "Settling time after the run",
-          .doc = "Simulated time after duration, without new records and without faults of brokers."),
+    FIELD(heal_time, .unit = "s", DLAB_OFF(INFINITY), .dflt = INFINITY, .max = 1e7, .high = 60,
+          .label = "Settling time after the run",
+          .doc = "Simulated time after duration, without new records and without faults of brokers. None: "
+                 "until every record has its outcome, and faults under way take their course."),
     FIELD(interval, SECONDS, .dflt = 1, .low = 0.01, .high = 60, .label = "Series interval",
           .doc = "Time between two rows of a series."),
     FIELD(metadata_max_age, SECONDS, .dflt = 300, .low = 1, .high = 300, .group = "Metadata",
@@ -155,6 +157,10 @@ const dlab_field dlab_log_fields[] = {
                  "list is new at time 0."),
     FIELD(reconnect_backoff, DLAB_TIME, .dflt = 0.05, .high = 1,
           .doc = "Wait before a producer connects to a broker again. Connecting then takes two round trips."),
+    FIELD(failover_cost, DLAB_TIME, .dflt = 0.0008, .low = 1e-5, .high = 0.01, .group = "Failover",
+          .label = "Failover time per partition",
+          .doc = "Time that a failover takes after broker_session, for each partition with a replica on the "
+                 "failed broker. The default was measured with all nodes on one machine of two cores."),
     DLAB_END,
 };
 

@@ -1,6 +1,8 @@
 /* Parameters, metrics and output tables of the brokers and producers of a partitioned log. */
 #ifndef DISTLAB_MESSAGING_PARTITIONED_LOG_LOG_FIELDS_H
 #define DISTLAB_MESSAGING_PARTITIONED_LOG_LOG_FIELDS_H
+#include <math.h>
+
 #include <distlab/vocabulary.h>
 #include <distlab/workload.h>
 
@@ -54,6 +56,7 @@ typedef struct dlab_log_params {
     double metadata_max_age, reconnect_backoff;
     int32_t retry;
     int64_t replica_fetchers;
+    double failover_cost;
 } dlab_log_params;
 
 typedef struct dlab_log_metrics {
@@ -65,6 +68,7 @@ typedef struct dlab_log_metrics {
     int64_t records_retracted, records_truncated;
     dlab_ratio batches_overtaken, batches_retried, keys_remapped;
     int64_t isr_refusals, isr_shrinks, leader_changes, unclean_elections;
+    dlab_ratio unanswered;
 } dlab_log_metrics;
 
 extern const dlab_field dlab_log_fields[], dlab_log_metric_fields[];
@@ -84,6 +88,12 @@ double dlab_log_batch_records(const dlab_log_params *p);
 
 /* Is a request almost always answered before the next one is due? */
 bool dlab_log_sends_one_by_one(const dlab_log_params *p);
+
+/* The time for which a run certainly lasts. */
+static inline double dlab_log_least_length(const dlab_log_params *p)
+{
+    return p->duration + (isfinite(p->heal_time) ? p->heal_time : 0);
+}
 
 /* Records in a full batch. */
 static inline uint32_t dlab_log_batch_size(const dlab_log_params *p)

@@ -276,6 +276,15 @@ uint32_t dlab_log_message(cluster *c, unsigned type, unsigned label, uint32_t no
 /* Handle the events up to this time, but none once *interrupted is true. */
 void dlab_log_advance(cluster *c, int64_t until, const bool *interrupted);
 
+/* following.c */
+
+/* Run alone and without heal_time, and set end_ns. */
+void dlab_log_follow(cluster *c);
+/* Records that the high watermark may still pass, or that the next election may take back. */
+int64_t dlab_log_unsettled_offsets(const cluster *c, const partition *p);
+/* With acks = none: records in requests that a broker has yet to serve. */
+int64_t dlab_log_count_unserved(cluster *c);
+
 /* component.c: serve a graph until its simulation is over. */
 void dlab_log_serve_graph(cluster *c);
 
@@ -354,7 +363,7 @@ void dlab_log_monitor_leader(cluster *c, partition *p, replica *r);
 void dlab_log_monitor_replica(cluster *c, partition *p, replica *r);
 /* Call when the leader or the ISR may have changed. */
 void dlab_log_monitor_control(cluster *c, partition *p);
-/* Write the rows of the series up to this time. */
+/* Write the rows of the series up to this time. A time after their end closes them. */
 void dlab_log_sample(cluster *c, int64_t time);
 
 /* accounting.c: compare what producers were told with what the logs hold. */
@@ -392,6 +401,8 @@ static inline int64_t latest(int64_t a, int64_t b) { return a > b ? a : b; }
 static inline int64_t span(double seconds) { return dlab_ns(seconds < 1e9 ? seconds : 1e9); }
 static inline int64_t after(const cluster *c, double seconds) { return now(c) + span(seconds); }
 static inline bool failed(const cluster *c) { return c->log.ctx->err.code != DLAB_OK; }
+static inline bool follows_records(const cluster *c) { return isinf(c->p.heal_time); }
+static inline bool heals(const cluster *c) { return c->p.heal_time > 0 && !follows_records(c); }
 static inline bool tracing(const cluster *c) { return dlab_tracing(&c->log.trace); }
 static inline bool recording(const cluster *c) { return dlab_recording(c->log.ctx); }
 static inline void charge(cluster *c, uint64_t steps) { c->log.ctx->steps += steps; }

@@ -5,6 +5,8 @@
  * Functions that return nothing leave an error in the context, which ends the run after the current event. */
 #ifndef DISTLAB_MESSAGING_PARTITIONED_LOG_LOG_LOG_H
 #define DISTLAB_MESSAGING_PARTITIONED_LOG_LOG_LOG_H
+#include <math.h>
+
 #include <distlab/component.h>
 #include <distlab/scheduler.h>
 #include <distlab/trace.h>
@@ -67,6 +69,8 @@ typedef struct dlab_log_part {
     /* In a graph: the warm-up is over; the number of records that the part has yet to process. */
     void (*measure)(void *self);
     int64_t (*backlog)(void *self);
+    /* Alone, after `duration`: is some of its work still open? A part that can run alone must have this. */
+    bool (*is_busy)(void *self);
     void (*finish)(void *self); /* the run has reached its end without an error */
     void (*close)(void *self);  /* called after errors too: release what is not in the arena */
 } dlab_log_part;
@@ -76,7 +80,12 @@ typedef struct dlab_topic {
     dlab_port *port; /* NULL unless the log is a component of a graph */
     const dlab_log_params *p;
     int32_t bug;             /* DLAB_LOG_BUG_* */
-    int64_t stop_ns, end_ns; /* when the application stops producing, and when the run ends */
+    int64_t stop_ns, end_ns; /* when the application stops producing, and when the run ends at the latest */
+    int64_t series_end_ns;
+    /* For following the records after stop_ns. Each part raises these three. */
+    uint64_t progress;   /* rises while work advances */
+    double longest_wait; /* s that can pass without progress */
+    int64_t resumes_ns;  /* work can be held up until then */
     uint32_t partitions;
     dlab_log_view *views;
     dlab_log_record *records; /* the array moves when it grows */
@@ -211,13 +220,20 @@ static inline uint32_t dlab_log_coordinator_node(const dlab_topic *log)
     return dlab_log_producer_node(log, (uint32_t)log->p->producers);
 }
 
-/* The simulated time in ns. */
+/* Keep following the records although nothing progresses for `wait` seconds after the time `from`. */
+static inline void dlab_log_allow_wait(dlab_topic *log, double from, double wait)
+{
+    if (isfinite(from) && dlab_ns(from) > log->resumes_ns) log->resumes_ns = dlab_ns(from);
+    if (isfinite(wait) && wait > log->longest_wait) log->longest_wait = wait;
+}
+
 static inline bool dlab_log_is_tombstone(const dlab_topic *log, uint32_t record)
 {
     return log->tombstone_share > 0 &&
            (double)(dlab_child_key(log->tombstone_key, record) >> 11) * 0x1p-53 < log->tombstone_share;
 }
 
+/* The simulated time in ns. */
 static inline int64_t dlab_log_now(const dlab_topic *log) { return log->scheduler.now; }
 
 /* The offset at which consumers have to stop. */

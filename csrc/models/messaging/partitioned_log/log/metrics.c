@@ -16,8 +16,7 @@ const dlab_field dlab_log_metric_fields[] = {
     METRIC(watermark_delay, DLAB_MEASURED_TIME, .label = "High watermark delay",
            .doc = "Time from the creation of a record until the high watermark passes it."),
     METRIC(success_ratio, DLAB_MEASURED_SHARE, .label = "Successful writes",
-           .doc = "Share of the records sent that were acknowledged. Pending records count as failures, "
-                  "but those that still linger at the end are left out."),
+           .doc = "Share of the records sent that were acknowledged."),
     METRIC(loss_ratio, DLAB_MEASURED_SHARE, .label = "Acknowledged records lost",
            .doc = "Share of the acknowledged records that are lost."),
     METRIC(batch_records, DLAB_COUNTED, .may_be_nan = true, .label = "Mean records per batch",
@@ -62,6 +61,8 @@ const dlab_field dlab_log_metric_fields[] = {
            .doc = "Number of times that an ISR became smaller."),
     METRIC(leader_changes, DLAB_COUNTED, .doc = "Number of elections, in all partitions."),
     METRIC(unclean_elections, DLAB_COUNTED, .doc = "Elections that only the setting unclean allowed."),
+    METRIC(unanswered, DLAB_MEASURED_SHARE, .label = "Unanswered requests",
+           .doc = "Share of the records sent that are still pending at the end."),
     DLAB_END,
 };
 

@@ -146,7 +146,8 @@ void dlab_log_sample(cluster *c, int64_t time)
 {
     dlab_ctx *ctx = c->log.ctx;
     const int table = dlab_log_table(&c->log, "replicas");
-    for (; c->sample_at <= time; c->sample_at += dlab_ns(c->p.interval)) {
+    for (; c->sample_at <= time && c->sample_at <= c->log.series_end_ns;
+         c->sample_at += dlab_ns(c->p.interval)) {
         if (dlab_step(ctx, 1 + c->log.partitions / 64) ||
             (c->sample_at >= c->series.end && dlab_intervals_next(&c->series)))
             return;
@@ -157,4 +158,7 @@ void dlab_log_sample(cluster *c, int64_t time)
             if (dlab_emit(ctx, table, &row)) return;
         }
     }
+    if (time <= c->log.series_end_ns || c->series.end == INT64_MAX) return;
+    (void)dlab_intervals_close(&c->series, c->log.series_end_ns);
+    c->series.end = c->sample_at = INT64_MAX;
 }

@@ -10,7 +10,8 @@ static partition *partition_of(const cluster *c, const request_part *x)
 
 static bool happens(cluster *c, double probability)
 {
-    return probability > 0 && now(c) < c->log.stop_ns && dlab_rng_unit(&c->error_rng) < probability;
+    if (probability == 0 || (now(c) >= c->log.stop_ns && !follows_records(c))) return false;
+    return dlab_rng_unit(&c->error_rng) < probability;
 }
 
 static void send_back(cluster *c, connection *k, uint32_t kind)

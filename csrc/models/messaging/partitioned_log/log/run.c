@@ -6,7 +6,7 @@
 
 enum { PART_SHIFT = 16, RETRANSMISSIONS_MAX = 15 };
 static const double RETRANSMISSION = 0.2; /* s: the shortest timeout of TCP in Linux */
-static const double LONGEST_RUN = 1e9;    /* s, in a graph, which decides when the run ends */
+static const double LONGEST_RUN = 1e9;    /* s, where the end is not known in advance */
 
 const dlab_trace_schema dlab_log_schema = { .messages = DLAB_LABELS(DLAB_LOG_MESSAGES),
                                             .timers = DLAB_LABELS(DLAB_LOG_TIMERS),
@@ -215,13 +215,16 @@ int dlab_log_open(dlab_topic **log, const dlab_log_params *p, int32_t bug, dlab_
         c->p.duration = LONGEST_RUN;
         c->p.heal_time = 0;
     }
+    const int64_t stop_ns = dlab_ns(c->p.duration);
+    const int64_t after_stop_ns = dlab_ns(fmin(c->p.heal_time, LONGEST_RUN));
     c->log = (dlab_topic){ .ctx = ctx,
                            .port = ctx->port,
                            .p = &c->p,
                            .bug = bug,
                            .pace = 1,
-                           .stop_ns = dlab_ns(c->p.duration),
-                           .end_ns = dlab_ns(c->p.duration) + dlab_ns(c->p.heal_time),
+                           .stop_ns = stop_ns,
+                           .end_ns = stop_ns + after_stop_ns,
+                           .series_end_ns = stop_ns + (follows_records(c) ? 0 : after_stop_ns),
                            .partitions = (uint32_t)c->p.partitions,
                            .violations = violations };
     c->rules = dlab_log_rules_of(p, bug);
@@ -319,12 +322,13 @@ int dlab_log_run(dlab_topic *log)
     dlab_ctx *ctx = log->ctx;
     if (log->port == NULL && monitors_backlog(&c->p)) advance_watching_backlog(c);
     if (log->port != NULL) dlab_log_serve_graph(c);
+    else if (follows_records(c)) dlab_log_follow(c);
     else dlab_log_advance(c, log->end_ns, &(const bool){ false });
     if (failed(c)) return ctx->err.code;
     ctx->fingerprint = log->scheduler.fingerprint | 1u;
     log->scheduler.now = log->end_ns;
-    dlab_log_sample(c, log->end_ns);
-    if (failed(c) || dlab_intervals_close(&c->series, log->end_ns)) return ctx->err.code;
+    dlab_log_sample(c, INT64_MAX);
+    if (failed(c)) return ctx->err.code;
     dlab_log_account(c);
     for (uint32_t i = 0; i < c->part_count && !failed(c); i++)
         if (c->parts[i].finish != NULL) c->parts[i].finish(c->parts[i].self);

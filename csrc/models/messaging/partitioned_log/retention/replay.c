@@ -68,6 +68,7 @@ static bool read_one(dlab_retention *r, dlab_log_storage *s, const dlab_log_view
         if (record->flags & DLAB_TXN_UNDECIDED) break;
         r->table[record->key] = value_of(r, slot.record);
         r->m->replayed++;
+        r->log->progress++;
         if (dlab_recording(r->log->ctx)) dlab_retention_show_read(r, (uint32_t)(s - r->storage), s->position);
         s->position++;
         return true;

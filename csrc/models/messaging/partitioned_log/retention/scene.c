@@ -11,7 +11,7 @@ static dlab_place place_of(const char *name) { return DLAB_PLACE(name, dlab_log_
 
 static bool is_shown(const dlab_retention *r, uint32_t partition)
 {
-    return partition == 0 && dlab_ns(r->p->cleanup_interval) <= r->log->end_ns;
+    return partition == 0 && dlab_ns(r->p->cleanup_interval) <= r->log->series_end_ns;
 }
 
 /* Put the latest segment, and its records from offset `first` on. */

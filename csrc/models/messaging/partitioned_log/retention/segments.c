@@ -6,7 +6,8 @@ enum { EVENT_CLEAN, EVENT_REPLAY, EVENT_SAMPLE };
 
 static void after(dlab_retention *r, int64_t ns, uint32_t kind)
 {
-    if (ns >= 0 && ns <= r->log->end_ns - dlab_log_now(r->log))
+    const int64_t end_ns = kind == EVENT_SAMPLE ? r->log->series_end_ns : r->log->end_ns;
+    if (ns >= 0 && ns <= end_ns - dlab_log_now(r->log))
         dlab_log_at(r->log, r->number, dlab_log_now(r->log) + ns, kind, 0, 0, 0);
 }
 
@@ -126,6 +127,12 @@ static void moved(void *self, uint32_t partition, int64_t before)
     s->end = s->oldest = v->start;
 }
 
+static bool is_replaying(void *self)
+{
+    const dlab_retention *r = self;
+    return isfinite(r->p->replay_at) && isnan(r->m->replay_time);
+}
+
 static void finish(void *self)
 {
     dlab_retention *r = self;
@@ -166,13 +173,19 @@ int dlab_retention_open(dlab_topic *log, const dlab_retention_params *p, dlab_re
     log->tombstone_share = p->tombstone_share;
     log->compacts = p->cleanup != DLAB_RETENTION_DELETE;
     m->replay_time = NAN;
-    const dlab_log_part part = {
-        .self = r, .event = on_event, .moved = moved, .finish = finish, .close = release
-    };
+    const dlab_log_part part = { .self = r,
+                                 .event = on_event,
+                                 .moved = moved,
+                                 .is_busy = is_replaying,
+                                 .finish = finish,
+                                 .close = release };
     r->number = dlab_log_attach(log, &part);
-    if (dlab_ns(p->cleanup_interval) <= log->end_ns) dlab_log_show_partitions(log);
+    if (dlab_ns(p->cleanup_interval) <= log->series_end_ns) dlab_log_show_partitions(log);
     after(r, dlab_ns(p->cleanup_interval), EVENT_CLEAN);
-    if (isfinite(p->replay_at)) after(r, dlab_ns(p->replay_at), EVENT_REPLAY);
+    if (isfinite(p->replay_at)) {
+        after(r, dlab_ns(p->replay_at), EVENT_REPLAY);
+        dlab_log_allow_wait(log, p->replay_at, 1 / p->replay_rate);
+    }
     if (dlab_wants(ctx, dlab_log_table(log, "storage"))) after(r, 0, EVENT_SAMPLE);
     return ctx->err.code;
 }

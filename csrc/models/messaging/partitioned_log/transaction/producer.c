@@ -114,6 +114,7 @@ static void decided(dlab_txn_part *t, producer *x)
     x->state = WAITING;
     t->m->transactions_committed += commits;
     t->m->transactions_aborted += !commits;
+    t->log->progress++;
     dlab_cancel(&t->log->scheduler, x->due);
     dlab_cancel(&t->log->scheduler, x->expiry);
     dlab_log_trace(t->log, DLAB_TRACE_NOTE, commits ? DLAB_LOG_TXN_COMMITS : DLAB_LOG_TXN_ABORTS,
@@ -162,6 +163,7 @@ static void replace(void *self, uint32_t id)
 
 static void sample(dlab_txn_part *t, const producer *x)
 {
+    if (dlab_log_now(t->log) > t->log->series_end_ns) return;
     dlab_txn_sample(t);
     after(t, x, dlab_ns(t->log->p->interval), EVENT_SAMPLE);
 }
@@ -227,8 +229,18 @@ static void settled(void *self, uint32_t record)
         ask_to_end(t, x);
     } else if (--x->markers == 0) {
         dlab_txn_complete(&x->coordinator);
+        t->log->progress++;
         after(t, x, dlab_log_delay(t->log, &x->rng), EVENT_READY);
     }
+}
+
+static bool is_busy(void *self)
+{
+    const dlab_txn_part *t = self;
+    for (const producer *x = t->producers; x < t->producers + t->producer_count; x++)
+        if (x->state != IDLE || x->next < x->held.count || (x->hangs && isfinite(t->p->hang_for)))
+            return true;
+    return false;
 }
 
 static void release(void *self)
@@ -271,9 +283,12 @@ int dlab_txn_open(dlab_topic *log, const dlab_txn_params *p, dlab_txn_metrics *m
                                  .settled = settled,
                                  .restarted = replace,
                                  .moved = dlab_txn_moved,
+                                 .is_busy = is_busy,
                                  .finish = dlab_txn_finish,
                                  .close = release };
     t->number = dlab_log_attach(log, &part);
+    dlab_log_allow_wait(log, 0, p->transaction_interval + p->transaction_timeout + p->transaction_scan);
+    dlab_log_allow_wait(log, p->hang_at + fmin(p->hang_for, p->replace_after), 0);
     dlab_log_show_partitions(log);
     if (dlab_recording(ctx))
         dlab_scene_actor(ctx->scene, dlab_log_coordinator_node(log), DLAB_NOBODY, "coordinator");

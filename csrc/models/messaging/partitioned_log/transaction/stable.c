@@ -1,7 +1,6 @@
 /* See transaction.h. The last stable offset of each partition, derived from its records and markers alone. A
  * marker applies to all records that its producer has written since the previous marker. What readers then
  * get is compared with the decisions of the coordinator. */
-#include "engine/sim/cut_short.h"
 #include "models/messaging/partitioned_log/transaction/internal.h"
 
 int dlab_txn_open_partitions(dlab_txn_part *t)
@@ -120,29 +119,12 @@ void dlab_txn_moved(void *self, uint32_t partition, int64_t before)
     for (; x->shown < dlab_log_limit(v); x->shown++) show(t, x, &v->slots[x->shown]);
 }
 
-/* Does the transaction that hung still hold the readers of a partition at the end? It is normal for other
- * transactions to be open then. */
-static bool is_held_by_hang(const dlab_txn_part *t, const dlab_log_view *v)
-{
-    return v->stable < v->end && t->log->records[v->slots[v->stable].record].tag == t->hung_tag;
-}
-
 void dlab_txn_finish(void *self)
 {
     dlab_txn_part *t = self;
     dlab_topic *log = t->log;
-    /* Without a hang, an open block counts if it is far longer than a transaction and all earlier blocks. */
-    const double usual = fmax(t->m->longest_block, t->p->transaction_interval);
-    bool cut_off = false;
-    for (uint32_t k = 0; k < log->partitions; k++) {
+    for (uint32_t k = 0; k < log->partitions; k++)
         end_block(t, &t->partitions[k], &log->views[k], log->end_ns);
-        cut_off |= is_held_by_hang(t, &log->views[k]);
-    }
-    dlab_happened(log->ctx, "longest_block", cut_off,
-                  "the run ends while the hung transaction still blocks readers, so longest_block is only a "
-                  "lower bound: raise duration, or lower transaction_timeout");
-    dlab_cut_short(log->ctx, !cut_off && t->m->longest_block > 2 * usual,
-                   "while an open transaction blocks readers", "longest_block");
     for (uint32_t k = 0; k < log->record_count; k++) {
         const dlab_log_record *r = &log->records[k];
         if (r->control || r->tag == 0) continue;

@@ -1,0 +1,24 @@
+/* The terms on which a model follows its requests, from its distributions and its faults. */
+#ifndef DISTLAB_ENGINE_SIM_PATIENCE_H
+#define DISTLAB_ENGINE_SIM_PATIENCE_H
+#include <distlab/faults.h>
+
+#include "engine/frame/following.h"
+
+/* A time in seconds, at least 1, that at most one draw in a million exceeds. 0 if the distribution is off. */
+double dlab_long_draw(const dlab_distribution *d, const dlab_pool *pool);
+
+/* The terms for a limit in seconds that the user may have set; INFINITY: there is none. */
+dlab_following_terms dlab_terms_of(int64_t arrivals_end_ns, double longest_wait, double limit);
+
+/* Lengthen the terms by the faults that are under way or may still begin. */
+void dlab_terms_allow_for_faults(dlab_following_terms *terms, const dlab_faults *faults);
+
+/* Whether dlab_faults_begin with this number only continues or repairs a fault. A model that lets no fault
+ * begin after its arrivals still has to make these calls. */
+bool dlab_faults_continues(const dlab_faults *faults, size_t k);
+
+/* Does a plan crash or pause a node without a duration? */
+bool dlab_faults_stop_for_good(dlab_ref plan, const dlab_pool *pool);
+
+#endif
