@@ -40,7 +40,7 @@ def test_a_write_waits_for_the_failover() -> None:
 def test_the_failover_grows_with_the_replicas_on_the_broker() -> None:
     def time_election(**topic: Any) -> float:
         series = dl.run(LOG, **topic, faults=CRASH, duration=16, interval=0.01, keep="series").table("series")
-        return series["time"][np.argmax(series["epoch"] > 0)]
+        return series["time"][np.argmax(series["epoch"] > series["epoch"][0])]
 
     assert time_election(partitions=12) == pytest.approx(14.01, abs=0.011)
     assert time_election(partitions=1200) == pytest.approx(14.96, abs=0.011)

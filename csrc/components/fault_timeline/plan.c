@@ -250,6 +250,7 @@ int dlab_timeline_open(dlab_fault_timeline **result, const dlab_timeline_plan *p
         if (add_period(timeline, node, DLAB_HEALTHY_NODE)) return ctx->err.code;
     }
     if (open_processes(timeline, plan)) return ctx->err.code;
+    if (plan->calm_from > 0) dlab_faults_close(&timeline->faults, plan->calm_from);
     update_next_time(timeline);
     /* A plan with an end is computed now; any other is computed as far as it is read. */
     while ((plan->until > 0 || plan->calm_from > 0) && timeline->next != INT64_MAX)

@@ -250,7 +250,7 @@ def test_the_series_adds_up_to_the_metrics():
     lengths = np.diff(series["time"], append=run.table("trace")["time"][-1])
     assert lengths @ series["arrival_rate"] == pytest.approx(200)
     assert lengths @ series["throughput"] == pytest.approx(run.committed)
-    doubts = run.histogram("doubt_time")[1].sum() / 5  # of one participant
+    doubts = run.histogram("doubt_time")[1].sum() / 3  # of one participant
     assert lengths @ series["in_doubt"] == pytest.approx(doubts * run.doubt_time_mean)
     assert lengths @ (6 - series["nodes_up"]) == pytest.approx(3)
     assert run.timeouts > 0 == dl.run(VETOED, **ONE).timeouts
