@@ -27,9 +27,9 @@ FOLLOWED = {
     "replication.leaderless_quorum_kv": "divergent_keys",
     "replication.multi_leader_store": "conflict lag convergence_time",
     "messaging.partitioned_log": "latency watermark_delay success_ratio records end_to_end consumer_wait "
-    "consumed offset_commits final_lag disk oldest_age",
+    "consumed offset_commits final_lag disk oldest_age unanswered",
     "messaging.queue": "latency wait late wasted_work never once deliveries inversions acknowledged "
-    "in_flight dead_letter delayed drain_time",
+    "in_flight dead_letter delayed drain_time unanswered",
 }
 OTHER_PROTOCOLS = [("consensus.paxos", {"protocol": "multi"}), ("consensus.paxos", {"protocol": "cas"})]
 
