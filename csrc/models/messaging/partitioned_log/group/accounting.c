@@ -333,6 +333,8 @@ bool dlab_consumers_is_busy(void *self)
         if (w->moved == NULL) return false;
         for (uint32_t c = 0; c < count; c++) outdate_backlog(w, c);
     }
+    /* A commit by hand is part of the work. An automatic one only follows a timer. */
+    if (w->group.rules.commit != DLAB_COMMIT_AUTO && w->lag > 0) return true;
     return dlab_consumers_backlog(w) > 0 || w->changes_due > 0 || dlab_consumers_is_rebalancing(w);
 }
 
