@@ -80,11 +80,6 @@ int64_t dlab_timeline_until(double seconds);
 /* Open a timeline at time 0, with all nodes healthy. *result is NULL without a plan, and after an error. */
 int dlab_timeline_open(dlab_fault_timeline **result, const dlab_timeline_plan *plan, dlab_ctx *ctx);
 
-/* Warn if the plan's `until`, at which all faults end, cuts short a non-recurring fault that has a duration
- * and is of one of these kinds. Work that waits for a stopped node is then served too early. `length` names
- * the parameter that the user should raise. */
-void dlab_timeline_warn_of_early_end(const dlab_fault_timeline *timeline, uint32_t kinds, const char *length);
-
 /* Reading by time (nodes.c). Times are in ns, and a time includes the changes of that instant. */
 
 /* The state of a node at a time. */

@@ -166,21 +166,6 @@ void dlab_timeline_reach(dlab_fault_timeline *timeline, int64_t time)
     }
 }
 
-void dlab_timeline_warn_of_early_end(const dlab_fault_timeline *timeline, uint32_t kinds, const char *length)
-{
-    for (size_t k = 0; timeline != NULL && k < timeline->faults.count; k++) {
-        const dlab_fault *fault = &timeline->faults.processes[k];
-        const dlab_fault_row *row = &timeline->faults.rows[fault->row];
-        if (!dlab_kinds_have(kinds, row->kind) || row->rate > 0 || row->duration.kind < 0) continue;
-        if (fault->repaired || fault->ends_at - 1 <= timeline->until) continue; /* 1 ns may be rounding */
-        dlab_happened(timeline->ctx, "faults.duration", 1,
-                      "the run ends at %g s and cuts row %u of faults short, so latency may be too low: "
-                      "raise %s",
-                      dlab_seconds(timeline->until), (unsigned)fault->row, length);
-        return;
-    }
-}
-
 /* Fail if the plan has a pause without a duration. */
 static int check_pauses(dlab_ref faults, dlab_ctx *ctx)
 {

@@ -262,24 +262,6 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     return dlab_trial_check(&p->trial, p->nodes, p->nodes + dlab_client_count(&p->clients), pool, err);
 }
 
-/* Settings that change a result only by chance, so that no condition can rule them out. */
-static void warn_of_little_effect(const params *p, dlab_warnings *to)
-{
-    const dlab_trial_params *t = &p->trial;
-    const dlab_clocks *c = &t->clocks;
-    if (!dlab_trial_is_quiet(t) || c->drift != 0 || c->skew != 0) return;
-    if (isfinite(c->sync_interval) && c->clock_error <= 1e-3)
-        dlab_warn_about(to, DLAB_WARNING_SETTING, "sync_interval",
-                        "sync_interval has nothing to correct, and adds errors of only %g s: set drift, skew "
-                        "or a larger clock_error",
-                        c->clock_error);
-    if (t->heal_time > 5 && t->warmup < t->duration && p->store.write_to_all)
-        dlab_warn_about(to, DLAB_WARNING_SETTING, "heal_time",
-                        "heal_time = %g s has nothing to heal: without faults or loss it only lengthens the "
-                        "history that is checked",
-                        t->heal_time);
-}
-
 static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
 {
     const params *p = params_;
@@ -320,7 +302,6 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
             "fewer clients take less",
             (long long)s->sibling_limit, bytes * 1e-9);
     dlab_warn_of_trial(&p->trial, &p->clients, to);
-    warn_of_little_effect(p, to);
 }
 
 static double steps(const void *params_, const dlab_pool *pool)
