@@ -55,7 +55,7 @@ def test_the_factor_on_the_mean_is_that_of_chernoffs_bound():
     squares = stats.lognorm(2 * math.sqrt(math.log(1 + 8)))
 
     def bound(log_theta):
-        """By Markov's inequality, the mean of 20 times 900 measured draws is below this at most 5 times in 100."""
+        """By Markov's inequality, at most 5 in 100 means of 20 * 900 measured draws are below this."""
         theta = math.exp(log_theta)
         lost = integrate.quad(
             lambda z: math.expm1(-theta * math.exp(squares.args[0] * z)) * math.exp(-z * z / 2), -8, 12
