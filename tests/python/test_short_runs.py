@@ -19,6 +19,7 @@ def read_remedy(notice):
     return {name: float(value) for name, value in re.findall(r"(warmup|duration)=([\d.]+)", notice.sentence)}
 
 
+@pytest.mark.former_defaults
 def test_the_first_election_costs_the_share_that_the_warning_names():
     sweep = dl.sweep(RAFT, election_timeout=["150ms", "1s", "7.5s"], reps=2)
     (notice,) = timer_warnings(sweep, "election_timeout")

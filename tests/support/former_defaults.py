@@ -1,4 +1,4 @@
-"""The stores as tests of their protocols know them: no batches, eager resending, and for Raft a blocking disk.
+"""The stores' former defaults: no batches, eager resending, blocking disks, and for Raft a cold start.
 
 A test whose subject needs them has the mark `former_defaults`. It then gets these values for each store that
 runs alone, unless it names others. A component needs those of `FORMER_COMPONENT` in its setup.

@@ -35,8 +35,8 @@ STORIES: dict[str, Story] = {
     ),
     "blocking_raft": Story(
         "consensus.raft",
-        "Servers begin without a leader, and wait for their disks after each command, so that one fsync limits "
-        "the throughput.",
+        "Servers begin without a leader, and wait for their disks after each command, so that one fsync "
+        "limits the throughput.",
         {
             "cold_start": True,
             "storage": "sync",

@@ -21,9 +21,9 @@ FORMER_RAFT = (
     ' write `dl.preset("blocking_raft")` in place of the model\'s name.'
 )
 FORMER_LEADERLESS = (
-    "The defaults of `replication.leaderless_quorum_kv` have changed, so results may differ from the text. For"
-    ' its figures, write `dl.preset("unretried_quorums")` in place of the model\'s name, except on the'
-    " test bed."
+    "The defaults of `replication.leaderless_quorum_kv` have changed, so results may differ from the text."
+    ' For its figures, write `dl.preset("unretried_quorums")` in place of the model\'s name, except on'
+    " the test bed."
 )
 
 

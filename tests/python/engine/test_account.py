@@ -62,6 +62,7 @@ def test_a_row_is_named_only_if_it_changes_nothing(model: str, how: dict[str, An
     }
 
 
+@pytest.mark.former_defaults
 @pytest.mark.parametrize(
     ("how", "sentence"),
     [
@@ -78,6 +79,7 @@ def test_a_role_that_nobody_has(how: dict[str, Any], sentence: str) -> None:
     ]
 
 
+@pytest.mark.former_defaults
 @pytest.mark.parametrize("how", [{"threads": 1}, {"executor": "processes", "threads": 2}])
 def test_a_point_whose_fault_finds_no_leader_is_named(how: dict[str, Any]) -> None:
     """With a timeout of a second there is no leader yet, and that point would seem the most available."""

@@ -93,6 +93,7 @@ def test_rows_that_differ_in_their_last_bit_are_outdated(tmp_path: Path) -> None
     assert lost(expected, again(make.told(dl.load(path, call=1)))) == []
 
 
+@pytest.mark.former_defaults
 @pytest.mark.may_warn("event: still open when a run ended", "unsettled")
 def test_rows_with_raft_s_probe_in_their_metrics_are_not_continued(tmp_path: Path) -> None:
     """The stored files measured it, so their rows and today's do not belong in one result."""
@@ -107,6 +108,7 @@ def test_rows_with_raft_s_probe_in_their_metrics_are_not_continued(tmp_path: Pat
     assert old.reps == 2 and (old.array["throughput"] > 0).all()
 
 
+@pytest.mark.former_defaults
 def test_outdated_rows_of_format_1_can_be_read(tmp_path: Path) -> None:
     path, about = tmp_path / "old.sqlite", EXPECTED["checkpoints"]["raft"]
     shutil.copy(STORED / "checkpoints" / "raft.sqlite", path)

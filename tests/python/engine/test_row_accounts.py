@@ -85,6 +85,7 @@ def find_reasons(entries_at):
     return reasons
 
 
+@pytest.mark.former_defaults
 def test_any_selection_of_rows_warns_like_its_single_runs(grid):
     alone = {at: [*map(Entry._make, grid.run_alone(*at)["account"])] for at in np.ndindex(POINTS, REPS)}
     blocks = [(1, POINTS, 3, REPS), (0, 1, 3, REPS), (0, POINTS, 0, 3)]
@@ -111,6 +112,7 @@ def test_the_parts_do_not_depend_on_the_threads(grid):
     assert parts == other_parts and np.array_equal(words, other_words)
 
 
+@pytest.mark.former_defaults
 def test_the_entries_of_a_block_warn_as_before_and_never_falsely(grid):
     def list_claims(kept, shape):
         return {

@@ -133,6 +133,7 @@ def test_a_row_of_it_runs_again_bit_for_bit(kind: str, name: str) -> None:
             assert one.fingerprint == result.fingerprint
 
 
+@pytest.mark.former_defaults
 @pytest.mark.parametrize(("kind", "name"), RESULTS)
 def test_the_same_call_gives_the_same_numbers(kind: str, name: str) -> None:
     """The released calls, run today: same seed, same numbers."""

@@ -433,6 +433,7 @@ def test_arguments_of_calls_are_reserved_words():
         assert not (RESERVED - own) & set(model.fields.names), model.name
 
 
+@pytest.mark.former_defaults
 @pytest.mark.parametrize("name", ["links.rpc_ambiguity", "consensus.raft"])
 def test_answers_that_let_no_time_pass_are_ended_by_a_budget_or_by_none(name):
     asked = []

@@ -38,6 +38,7 @@ def test_a_headline_that_is_zero_throughout_is_left_out(nodes):
     assert "leaderless" not in str(sweep) + sweep._repr_html_()
 
 
+@pytest.mark.former_defaults
 def test_a_rare_election_does_not_hide_a_growing_throughput():
     disk = {"nodes": 3, "fsync": "10ms", "delay": "0.25ms", "storage": ["sync", "batched"]}
     sweep = dl.sweep(RAFT, clients=[1, 16, 64], **disk, client_pace=1e6, read_fraction=0, reps=3)
