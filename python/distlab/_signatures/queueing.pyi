@@ -647,7 +647,7 @@ class _QueueingStation(Model):
     def __call__(  # type: ignore[override]
         self,
         *,
-        load: Literal["open", "closed", "partly_open", "paced"] = "open",
+        load: Literal["open", "closed", "partly_open", "paced", "pooled"] = "open",
         arrival_rate: _Real = 80.0,
         interarrival: _DistributionLike = "exponential(1)",
         arrival_times: Table | str | None = None,
@@ -694,7 +694,7 @@ class _QueueingStation(Model):
     def sweep(  # type: ignore[override]
         self,
         *axes: Axis,
-        load: Literal["open", "closed", "partly_open", "paced"] | _Values = "open",
+        load: Literal["open", "closed", "partly_open", "paced", "pooled"] | _Values = "open",
         arrival_rate: _Real | _Values = 80.0,
         interarrival: _DistributionLike | _Values = "exponential(1)",
         arrival_times: Table | str | None | _Values = None,

@@ -182,7 +182,7 @@ typedef struct dlab_batch_dag_metrics {
     dlab_ratio expired_fraction;
     /* [0 .. 1] Share of the tasks that commit, without cancelled ones. */
     dlab_ratio success_ratio;
-    /* [0 .. 1] Share of the jobs that gave up a task. */
+    /* [0 .. 1] Share of the jobs that gave up a task, or never end. */
     dlab_ratio failed_jobs;
     /* [0 .. 1] Share of the items that leave a last stage after one with a higher number. */
     dlab_ratio out_of_order;
@@ -203,6 +203,9 @@ typedef struct dlab_batch_dag_metrics {
     int64_t violations;
     /* First invariant that was violated. */
     int32_t broken;
+    /* [0 .. 1] Share of the tasks that never end, because their workers are down for good. Their job has
+     * no makespan. */
+    dlab_ratio unanswered;
     /* [byte, 0 .. inf] Bytes that the mappers send to the reducers. */
     double shuffle_bytes;
     /* [0 .. inf] Records of the most popular key that reach the reducers. */
@@ -220,7 +223,7 @@ typedef struct dlab_batch_dag_metrics {
      * There is one for each key, and one for all keys together. */
     int64_t wrong_keys;
 } dlab_batch_dag_metrics;
-_Static_assert(sizeof(dlab_batch_dag_metrics) == 648, "dlab_batch_dag_metrics");
+_Static_assert(sizeof(dlab_batch_dag_metrics) == 664, "dlab_batch_dag_metrics");
 typedef struct dlab_batch_dag_gantt_row {
     /* [0 .. 9e+15] The worker. */
     int64_t worker;

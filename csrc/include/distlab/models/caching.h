@@ -406,8 +406,10 @@ typedef struct dlab_caching_tier_metrics {
     /* [0 .. 9e+15] Number of times that news of a write reached a cache during a fetch of its key, or that
      * a version reached it after a newer one. It includes the warm-up. */
     int64_t races;
+    /* [0 .. 1] Share of requests that get no reply and have no timeout, because a node is paused for good. */
+    dlab_ratio unanswered;
 } dlab_caching_tier_metrics;
-_Static_assert(sizeof(dlab_caching_tier_metrics) == 520, "dlab_caching_tier_metrics");
+_Static_assert(sizeof(dlab_caching_tier_metrics) == 536, "dlab_caching_tier_metrics");
 typedef struct dlab_caching_tier_load_row {
     /* [s, 0 .. inf] Start of the interval. */
     double time;

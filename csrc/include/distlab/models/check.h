@@ -211,12 +211,14 @@ _Static_assert(sizeof(dlab_check_isolation_history_row) == 64, "dlab_check_isola
 typedef struct dlab_check_isolation_levels_row {
     /* Isolation level. */
     int32_t level;
-    /* Whether the history satisfies it. */
-    int32_t verdict;
+    /* Whether the history was shown to satisfy it. */
+    bool verdict;
+    /* The answer behind `verdict`. */
+    int32_t verdict_code;
     /* Anomaly that refutes it. */
     int32_t anomaly;
 } dlab_check_isolation_levels_row;
-_Static_assert(sizeof(dlab_check_isolation_levels_row) == 12, "dlab_check_isolation_levels_row");
+_Static_assert(sizeof(dlab_check_isolation_levels_row) == 16, "dlab_check_isolation_levels_row");
 typedef struct dlab_check_isolation_cycles_row {
     /* Anomaly that the cycle shows. */
     int32_t anomaly;
@@ -334,7 +336,7 @@ typedef struct dlab_check_linearizability_params {
 } dlab_check_linearizability_params;
 _Static_assert(sizeof(dlab_check_linearizability_params) == 112, "dlab_check_linearizability_params");
 typedef struct dlab_check_linearizability_metrics {
-    /* [0 .. 1] Share of decided histories that pass. */
+    /* [0 .. 1] Share of the histories that pass; an undecided one does not. */
     dlab_ratio linearizable;
     /* [0 .. 1] Share of histories whose verdict is unknown. */
     dlab_ratio undecided;

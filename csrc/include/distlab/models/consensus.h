@@ -406,6 +406,9 @@ typedef struct dlab_consensus_coordination_service_metrics {
     /* [s, 0 .. inf] Time from a change of the value to a watching client's knowledge of it, with
      * recipe=config. */
     dlab_histogram update_lag;
+    /* [0 .. 1] Share of the rounds that begin but never get what they want, for example because most
+     * servers stay down. Candidates for leadership do not count. */
+    dlab_ratio unanswered;
     /* [s, 0 .. inf] Time in which two or more clients believed that they held the lock, or led. */
     double two_holders;
     /* [0 .. 1] Fraction of reads that saw one half of a move between two keys, with recipe=transfer. */
@@ -433,7 +436,7 @@ typedef struct dlab_consensus_coordination_service_metrics {
     dlab_histogram latency;
     /* [s, 0 .. inf] Latency of reads. */
     dlab_histogram read_latency;
-    /* [0 .. 1] Fraction of operations that were completed. Those still open at the end are left out. */
+    /* [0 .. 1] Fraction of the operations due in the measured time that were completed, however late. */
     dlab_ratio success_ratio;
     /* [0 .. 9e+15] Messages sent, including lost ones. */
     int64_t messages;
@@ -445,11 +448,12 @@ typedef struct dlab_consensus_coordination_service_metrics {
     double bytes;
     /* [s, 0 .. inf] Time of the first violation. */
     double broken_at;
-    /* The verdict of `is_linearizable` as a code: 0 yes, 1 no, 2 unknown. */
-    int32_t linearizable;
-    /* [0 .. 1] 1 if the history that clients saw is linearizable, 0 if not; NaN if it was not checked, or
-     * was too hard to check. */
+    /* Whether the history of every run was checked and is linearizable. */
+    bool linearizable;
+    /* [0 .. 1] 1 if the history that clients saw was checked and is linearizable, otherwise 0. */
     dlab_ratio is_linearizable;
+    /* The answer behind `linearizable`; unknown if the history was not checked, or was too hard to check. */
+    int32_t verdict_code;
     /* [0 .. 1] Fraction of reads that missed a write that had been acknowledged, to any client, before
      * they began. Reads without such a write do not count. */
     dlab_ratio stale_fraction;
@@ -461,7 +465,7 @@ typedef struct dlab_consensus_coordination_service_metrics {
     /* First invariant that was violated. */
     int32_t broken;
 } dlab_consensus_coordination_service_metrics;
-_Static_assert(sizeof(dlab_consensus_coordination_service_metrics) == 640, "dlab_consensus_coordination_service_metrics");
+_Static_assert(sizeof(dlab_consensus_coordination_service_metrics) == 664, "dlab_consensus_coordination_service_metrics");
 typedef struct dlab_consensus_coordination_service_trace_row {
     /* [s] When (true time). */
     double time;
@@ -865,12 +869,15 @@ typedef struct dlab_consensus_lease_lock_metrics {
     dlab_histogram wait;
     /* [0 .. 9e+15] Messages sent, including lost ones. */
     int64_t messages;
+    /* [0 .. 1] Share of the requests for the lock that never get it, for example because most stores stay
+     * down. A client that crashes withdraws its request. */
+    dlab_ratio unanswered;
     /* [0 .. 9e+15] Number of invariant violations. */
     int64_t violations;
     /* First invariant that was violated. */
     int32_t broken;
 } dlab_consensus_lease_lock_metrics;
-_Static_assert(sizeof(dlab_consensus_lease_lock_metrics) == 216, "dlab_consensus_lease_lock_metrics");
+_Static_assert(sizeof(dlab_consensus_lease_lock_metrics) == 232, "dlab_consensus_lease_lock_metrics");
 typedef struct dlab_consensus_lease_lock_trace_row {
     /* [s] When (true time). */
     double time;
@@ -1183,7 +1190,7 @@ typedef struct dlab_consensus_paxos_metrics {
     dlab_histogram latency;
     /* [s, 0 .. inf] Latency of reads. */
     dlab_histogram read_latency;
-    /* [0 .. 1] Fraction of operations that were completed. Those still open at the end are left out. */
+    /* [0 .. 1] Fraction of the operations due in the measured time that were completed, however late. */
     dlab_ratio success_ratio;
     /* [0 .. 9e+15] Messages sent, including lost ones. */
     int64_t messages;
@@ -1195,17 +1202,18 @@ typedef struct dlab_consensus_paxos_metrics {
     double bytes;
     /* [s, 0 .. inf] Time of the first violation. */
     double broken_at;
-    /* The verdict of `is_linearizable` as a code: 0 yes, 1 no, 2 unknown. */
-    int32_t linearizable;
-    /* [0 .. 1] 1 if the history that clients saw is linearizable, 0 if not; NaN if it was not checked, or
-     * was too hard to check. */
+    /* Whether the history of every run was checked and is linearizable. */
+    bool linearizable;
+    /* [0 .. 1] 1 if the history that clients saw was checked and is linearizable, otherwise 0. */
     dlab_ratio is_linearizable;
+    /* The answer behind `linearizable`; unknown if the history was not checked, or was too hard to check. */
+    int32_t verdict_code;
     /* [0 .. 9e+15] Number of invariant violations. */
     int64_t violations;
     /* First invariant that was violated. */
     int32_t broken;
 } dlab_consensus_paxos_metrics;
-_Static_assert(sizeof(dlab_consensus_paxos_metrics) == 328, "dlab_consensus_paxos_metrics");
+_Static_assert(sizeof(dlab_consensus_paxos_metrics) == 336, "dlab_consensus_paxos_metrics");
 typedef struct dlab_consensus_paxos_trace_row {
     /* [s] When (true time). */
     double time;
@@ -1355,6 +1363,7 @@ enum {
 };
 enum {
     DLAB_CONSENSUS_RAFT_COMMIT_NOTICE_AT_ONCE = 0, DLAB_CONSENSUS_RAFT_COMMIT_NOTICE_PIGGYBACK = 1,
+    DLAB_CONSENSUS_RAFT_COMMIT_NOTICE_AS_NEEDED = 2,
 };
 enum {
     DLAB_CONSENSUS_RAFT_APPEND_RESEND_EAGER = 0, DLAB_CONSENSUS_RAFT_APPEND_RESEND_PATIENT = 1,
@@ -1455,19 +1464,24 @@ typedef struct dlab_consensus_raft_params {
      * answers local reads while it waits, and a follower sends nothing to the leader until its write has
      * ended (etcd); async: it writes and applies entries in the background. */
     int32_t storage;
-    /* [1 .. 1024] Maximum number of entries in one append. */
+    /* [1 .. 1024, 0: off] Maximum number of entries in one append. None: 256, or up to 1024 with a
+     * pipeline below 40. */
     int64_t batch;
     /* [1 .. 4096] Maximum number of appends in flight to one follower. */
     int64_t pipeline;
-    /* [16 .. 131072] Number of entries that a log can hold, rounded up to a power of two. A leader refuses
-     * commands when it has used half of the space beyond snapshot_every. The rest is for the empty entries
-     * of later leaders; if they fill it, the cluster stays stuck. */
+    /* [16 .. 131072, 0: off] Number of entries that a log can hold, rounded up to a power of two. A leader
+     * refuses commands when it has used half of the space beyond snapshot_every. The rest is for the empty
+     * entries of later leaders; if they fill it, the cluster stays stuck. None: enough for every client,
+     * which is 24,576 more than snapshot_every, or 4096 without clients. */
     int64_t log_capacity;
-    /* [1 .. 131072] Number of applied entries after which a server takes a snapshot. */
+    /* [1 .. 131072, 0: off] Number of applied entries after which a server takes a snapshot. None: 8192,
+     * or more for many keys or a high load over long delays, but at most a quarter of a given
+     * log_capacity. */
     int64_t snapshot_every;
     /* [byte, 1 .. 1e+09] Maximum size of one append. A larger entry is sent by itself. */
     double batch_bytes;
-    /* [byte, 1 .. 1e+09] Maximum size of the appends in flight to one follower. */
+    /* [byte, 1 .. 1e+09, 0: off] Maximum size of the appends in flight to one follower. None: enough to
+     * keep the network card and the disk busy. */
     double pipeline_bytes;
     /* [byte, 1 .. 1e+09] Size of uncommitted entries above which a leader refuses commands. */
     double uncommitted_bytes;
@@ -1491,7 +1505,8 @@ typedef struct dlab_consensus_raft_params {
      * the written values. Otherwise it sends one chunk in each round trip, with 8 bytes for each key. */
     bool stream_snapshots;
     /* How followers learn that an entry is committed. at_once: from an append of its own (etcd);
-     * piggyback: from the next append or heartbeat (the Raft paper). */
+     * piggyback: from the next append or heartbeat (the Raft paper); as_needed: at once only if followers
+     * answer clients. */
     int32_t commit_notice;
     /* When the leader sends again to a follower that has not acknowledged all entries. eager: whenever the
      * follower answers a heartbeat (etcd); patient: only if that heartbeat was sent after the entries. */
@@ -1630,8 +1645,8 @@ typedef struct dlab_consensus_raft_params {
     /* A server does not reply to a request for a vote in an earlier term, as in etcd. In the Raft paper it
      * refuses, and so tells the candidate the current term. */
     bool ignore_stale_votes;
-    /* The run begins with an election. Otherwise server 0 leads from the start, as it does in a graph
-     * without cold_start. An exhaustive search always begins without a leader. */
+    /* The run begins with an election. Otherwise server 0 leads from the start. An exhaustive search
+     * always begins without a leader. */
     bool cold_start;
     /* How clients notice a failed server. keepalive: they leave it when a request has timed out there and
      * it answers no ping, or when its process was killed (a crash with disk=cached); passive: only when it
@@ -1649,7 +1664,7 @@ typedef struct dlab_consensus_raft_metrics {
     dlab_histogram latency;
     /* [s, 0 .. inf] Latency of reads. */
     dlab_histogram read_latency;
-    /* [0 .. 1] Fraction of operations that were completed. Those still open at the end are left out. */
+    /* [0 .. 1] Fraction of the operations due in the measured time that were completed, however late. */
     dlab_ratio success_ratio;
     /* [0 .. 9e+15] Messages sent, including lost ones. */
     int64_t messages;
@@ -1661,11 +1676,12 @@ typedef struct dlab_consensus_raft_metrics {
     double bytes;
     /* [s, 0 .. inf] Time of the first violation. */
     double broken_at;
-    /* The verdict of `is_linearizable` as a code: 0 yes, 1 no, 2 unknown. */
-    int32_t linearizable;
-    /* [0 .. 1] 1 if the history that clients saw is linearizable, 0 if not; NaN if it was not checked, or
-     * was too hard to check. */
+    /* Whether the history of every run was checked and is linearizable. */
+    bool linearizable;
+    /* [0 .. 1] 1 if the history that clients saw was checked and is linearizable, otherwise 0. */
     dlab_ratio is_linearizable;
+    /* The answer behind `linearizable`; unknown if the history was not checked, or was too hard to check. */
+    int32_t verdict_code;
     /* [s, 0 .. inf] Time from the moment a leader appends an entry to its log until it is committed. */
     dlab_histogram commit_latency;
     /* [s, 0 .. inf] Length of each period without a leader that runs and reaches a quorum, if it ends
@@ -1717,7 +1733,7 @@ typedef struct dlab_consensus_raft_metrics {
     /* First invariant that was violated. */
     int32_t broken;
 } dlab_consensus_raft_metrics;
-_Static_assert(sizeof(dlab_consensus_raft_metrics) == 576, "dlab_consensus_raft_metrics");
+_Static_assert(sizeof(dlab_consensus_raft_metrics) == 584, "dlab_consensus_raft_metrics");
 typedef struct dlab_consensus_raft_trace_row {
     /* [s] When (true time). */
     double time;

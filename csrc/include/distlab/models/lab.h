@@ -107,8 +107,10 @@ typedef struct dlab_lab_fault_campaign_metrics {
     double baseline;
     /* Metric in the treated group. */
     double treated;
+    /* Whether the hypothesis was tested and holds. */
+    bool verdict;
     /* Result for the hypothesis; untested if the fault changed neither events nor metric of any twin. */
-    int32_t verdict;
+    int32_t verdict_code;
     /* [0 .. 9e+15] Number of runs in the treated group. */
     int64_t treated_runs;
     /* [0 .. 9e+15] Number of runs in the control group. */
@@ -150,8 +152,7 @@ typedef struct dlab_lab_fault_campaign_metrics {
     dlab_ratio gate_passed;
     /* Sum of `harmed` over all experiments. */
     double total_harmed;
-    /* [0 .. 1] 1 if the hypothesis of the first experiment holds, 0 if it was refuted or the experiment
-     * aborted; NaN if it is inconclusive or untested. */
+    /* [0 .. 1] 1 if the hypothesis of the first experiment holds, otherwise 0. */
     dlab_ratio is_confirmed;
 } dlab_lab_fault_campaign_metrics;
 _Static_assert(sizeof(dlab_lab_fault_campaign_metrics) == 264, "dlab_lab_fault_campaign_metrics");
@@ -176,8 +177,10 @@ typedef struct dlab_lab_fault_campaign_matrix_row {
     double baseline;
     /* Metric in the treated group. */
     double treated;
+    /* Whether the hypothesis was tested and holds. */
+    bool verdict;
     /* Result for the hypothesis; untested if the fault changed neither events nor metric of any twin. */
-    int32_t verdict;
+    int32_t verdict_code;
     /* [0 .. 9e+15] Number of runs in the treated group. */
     int64_t treated_runs;
     /* [0 .. 9e+15] Number of runs in the control group. */
@@ -577,8 +580,10 @@ typedef struct dlab_lab_schedule_explorer_params {
 } dlab_lab_schedule_explorer_params;
 _Static_assert(sizeof(dlab_lab_schedule_explorer_params) == 192, "dlab_lab_schedule_explorer_params");
 typedef struct dlab_lab_schedule_explorer_metrics {
-    /* The verdict of `is_safe` as a code: 0 yes, 1 no, 2 unknown. */
-    int32_t verdict;
+    /* Whether every search proves safety. */
+    bool verdict;
+    /* The answer behind `verdict`; unknown if no violation was found, but not every schedule was tried. */
+    int32_t verdict_code;
     /* [0 .. 9e+15] Number of different states that were reached. */
     int64_t states;
     /* [0 .. 9e+15] Number of states that were reached, repetitions included. */
@@ -606,8 +611,7 @@ typedef struct dlab_lab_schedule_explorer_metrics {
     int64_t violations;
     /* First invariant that was violated. */
     int32_t broken;
-    /* [0 .. 1] 1 if no schedule violates an invariant, 0 if one does; NaN if none was found but not every
-     * schedule was tried. */
+    /* [0 .. 1] 1 if every schedule was tried and none violates an invariant, otherwise 0. */
     dlab_ratio is_safe;
 } dlab_lab_schedule_explorer_metrics;
 _Static_assert(sizeof(dlab_lab_schedule_explorer_metrics) == 136, "dlab_lab_schedule_explorer_metrics");
@@ -752,9 +756,11 @@ typedef struct dlab_lab_testbed_metrics {
     /* [0 .. 1] Fraction of reads that missed a write that had been acknowledged, to any client, before
      * they began. Reads without such a write do not count. */
     dlab_ratio stale_fraction;
-    /* [0 .. 1] 1 if the history that clients saw is linearizable, 0 if not; NaN if it was not checked, or
-     * no read succeeded. */
+    /* [0 .. 1] 1 if the history that clients saw was checked, has a successful read, and is linearizable;
+     * otherwise 0. */
     dlab_ratio is_linearizable;
+    /* The answer behind `is_linearizable`; unknown if the history was not checked, or no read succeeded. */
+    int32_t verdict_code;
     /* Resource for which requests wait longest; none if no resource holds them up. */
     int32_t bottleneck;
     /* Machine that has the bottleneck, or else the fullest resource. */
@@ -804,7 +810,7 @@ typedef struct dlab_lab_testbed_metrics {
     /* Whether a leader that hears from no quorum gives up its office. */
     int32_t quorum_check;
 } dlab_lab_testbed_metrics;
-_Static_assert(sizeof(dlab_lab_testbed_metrics) == 424, "dlab_lab_testbed_metrics");
+_Static_assert(sizeof(dlab_lab_testbed_metrics) == 432, "dlab_lab_testbed_metrics");
 typedef struct dlab_lab_testbed_series_row {
     /* [s, 0 .. inf] Start of the interval. */
     double time;

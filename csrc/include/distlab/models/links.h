@@ -36,14 +36,15 @@ typedef struct dlab_links_failure_detector_params {
     int32_t timer_from;
     /* [s, 1e-06 .. 1e+06] How long to wait for a heartbeat. */
     double timeout;
-    /* [s, 0 .. 1e+06] How long to wait after the next heartbeat is expected. pekko: acceptable-heartbeat-
-     * pause, which is 3 s in Pekko. */
+    /* [s, 0 .. 1e+06, -1: off] How long to wait after the next heartbeat is expected. None: 0.5 s, or with
+     * detector=pekko the 3 s of its acceptable-heartbeat-pause. */
     double margin;
     /* [0.5 .. 100] Suspect once a silence this long has a probability below 10^-phi. */
     double phi;
     /* [s, 0 .. 1e+06] Smallest standard deviation that is assumed. */
     double deviation_min;
-    /* [1 .. 1000] Number of recent arrivals to learn from. */
+    /* [1 .. 1000, -1: off] Number of recent arrivals to learn from. None: 100, or 1000 with
+     * detector=pekko. */
     int64_t window;
     /* [1/s, 0 .. 1000] Pauses of the process per second of running time. */
     double pause_rate;

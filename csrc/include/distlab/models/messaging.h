@@ -91,7 +91,7 @@ typedef struct dlab_messaging_event_store_params {
     /* [0 .. 1e+07] Number of crashes of this process that are simulated. */
     int64_t crashes;
     /* Crashes, pauses and slowness of the nodes `store` (0) and `projection` (from 1). Calls wait for a
-     * node that is down, and a crash makes them begin again. Faults end after commands / command_rate
+     * node that is down, and a crash makes them begin again. No fault begins after commands / command_rate
      * seconds. */
     dlab_ref faults;
     /* [s, 1e-06 .. 1e+09] Length of one interval of the series. */
@@ -121,6 +121,8 @@ typedef struct dlab_messaging_event_store_metrics {
     dlab_ratio conflict_fraction;
     /* [0 .. 1] Share of commands that succeed. */
     dlab_ratio success_ratio;
+    /* [0 .. 1] Share of commands that get no reply, because the store is down for good. */
+    dlab_ratio unanswered;
     /* [0 .. 9e+15] Number of attempts that end in a conflict. */
     int64_t conflicts;
     /* [0 .. 9e+15] Number of events that the run appends. */
@@ -163,7 +165,7 @@ typedef struct dlab_messaging_event_store_metrics {
     /* First invariant that was violated. */
     int32_t broken;
 } dlab_messaging_event_store_metrics;
-_Static_assert(sizeof(dlab_messaging_event_store_metrics) == 688, "dlab_messaging_event_store_metrics");
+_Static_assert(sizeof(dlab_messaging_event_store_metrics) == 704, "dlab_messaging_event_store_metrics");
 typedef struct dlab_messaging_event_store_events_row {
     /* [s, 0 .. inf] Time of the append. */
     double time;
@@ -348,7 +350,8 @@ typedef struct dlab_messaging_idempotent_consumer_params {
     dlab_distribution store_delay;
     /* Crashes, pauses and slowness of the two instances of the consumer, nodes 0 and 1. They take turns
      * with the commands, and a duplicate goes to the other one. A crash interrupts all deliveries of its
-     * instance. Faults end when all commands have been sent. */
+     * instance. No fault begins after the last command. If a crash or pause has no duration, all faults
+     * end then. */
     dlab_ref faults;
     /* [s, 1e-06 .. 1e+09] Length of one interval of the series. */
     double interval;
@@ -579,7 +582,8 @@ typedef struct dlab_messaging_outbox_relay_params {
     double broker_error;
     /* [0 .. 1] Probability that the reply is lost after the broker has stored a request. */
     double reply_loss;
-    /* [s, 1e-06 .. 1e+07] Longest time that a run continues after its last writer has started. */
+    /* [s, 1e-06 .. 1e+07, inf: off] Longest time that a run continues after its last writer has started.
+     * None: as long as changes make progress. */
     double drain_limit;
     /* [s, 1e-06 .. 1e+07] The table `progress` gets a row at the first step in each interval of this
      * length. */
@@ -595,8 +599,8 @@ typedef struct dlab_messaging_outbox_relay_params {
     bool tombstones;
     /* Crashes, pauses and slowness of the nodes `database`, `writer`, `relay`, `broker` and `sink`,
      * numbered from 0 in this order. A crashed broker refuses requests; otherwise they wait for a store
-     * that is down. Faults end after events / event_rate seconds, or the time that a snapshot needs if
-     * that is longer. */
+     * that is down. No fault begins after events / event_rate seconds, or the time that a snapshot needs
+     * if that is longer. */
     dlab_ref faults;
     /* Rule by which writers repeat a failed publish. backoff: by retries and retry_delay. */
     int32_t retry;
@@ -1007,7 +1011,8 @@ typedef struct dlab_messaging_partitioned_log_params {
     double producer_crash_rate;
     /* [s, 0.001 .. 1e+07] Simulated time in which records are produced. */
     double duration;
-    /* [s, 0 .. 1e+07] Simulated time after duration, without new records and without faults of brokers. */
+    /* [s, 0 .. 1e+07, inf: off] Simulated time after duration, without new records and without faults of
+     * brokers. None: until every record has its outcome, and faults under way take their course. */
     double heal_time;
     /* [s, 0.001 .. 1e+07] Time between two rows of a series. */
     double interval;
@@ -1023,6 +1028,9 @@ typedef struct dlab_messaging_partitioned_log_params {
     /* [0 .. 64] Number of fetches that a follower has under way at one leader. Partition n uses fetch n
      * modulo this number. 0: each has its own. Kafka's default is 1. */
     int64_t replica_fetchers;
+    /* [s, 0 .. 1e+06] Time that a failover takes after broker_session, for each partition with a replica
+     * on the failed broker. The default was measured with all nodes on one machine of two cores. */
+    double failover_cost;
     /* [0 .. 1023] Number of consumers in the group; 0: nobody reads. */
     int64_t consumers;
     /* Rebalance protocol: classic waits for all members, server_side (KIP-848) moves partitions member by
@@ -1217,7 +1225,7 @@ typedef struct dlab_messaging_partitioned_log_params {
     /* A failed attempt crashes the consumer, as an uncaught exception of a deserializer does. */
     bool uncaught_errors;
 } dlab_messaging_partitioned_log_params;
-_Static_assert(sizeof(dlab_messaging_partitioned_log_params) == 1448, "dlab_messaging_partitioned_log_params");
+_Static_assert(sizeof(dlab_messaging_partitioned_log_params) == 1456, "dlab_messaging_partitioned_log_params");
 typedef struct dlab_messaging_partitioned_log_metrics {
     /* [1/s, 0 .. inf] Records acknowledged per second, within duration. */
     dlab_ratio throughput;
@@ -1225,8 +1233,7 @@ typedef struct dlab_messaging_partitioned_log_metrics {
     dlab_histogram latency;
     /* [s, 0 .. inf] Time from the creation of a record until the high watermark passes it. */
     dlab_histogram watermark_delay;
-    /* [0 .. 1] Share of the records sent that were acknowledged. Pending records count as failures, but
-     * those that still linger at the end are left out. */
+    /* [0 .. 1] Share of the records sent that were acknowledged. */
     dlab_ratio success_ratio;
     /* [0 .. 1] Share of the acknowledged records that are lost. */
     dlab_ratio loss_ratio;
@@ -1276,6 +1283,8 @@ typedef struct dlab_messaging_partitioned_log_metrics {
     int64_t leader_changes;
     /* [0 .. 9e+15] Elections that only the setting unclean allowed. */
     int64_t unclean_elections;
+    /* [0 .. 1] Share of the records sent that are still pending at the end. */
+    dlab_ratio unanswered;
     /* [1/s, 0 .. inf] Records processed for the first time, per second of `duration`. */
     dlab_ratio consumer_throughput;
     /* [1/s, 0 .. inf] Advance of the committed offsets per second of `duration`. */
@@ -1328,7 +1337,7 @@ typedef struct dlab_messaging_partitioned_log_metrics {
     dlab_ratio consumer_lag;
     /* [0 .. 9e+15] Largest consumer lag. */
     int64_t peak_lag;
-    /* [0 .. 9e+15] Consumer lag at the end. */
+    /* [0 .. 9e+15] Consumer lag at the end of duration, or of heal_time if that is set. */
     int64_t final_lag;
     /* [s, 0 .. inf] Time from the first assignment after group_change=outage until every consumer has
      * caught up; NaN without one, or if the run ends first. For a lag with another cause, see consumer_lag
@@ -1395,7 +1404,7 @@ typedef struct dlab_messaging_partitioned_log_metrics {
     /* First invariant that was violated. */
     int32_t broken;
 } dlab_messaging_partitioned_log_metrics;
-_Static_assert(sizeof(dlab_messaging_partitioned_log_metrics) == 1256, "dlab_messaging_partitioned_log_metrics");
+_Static_assert(sizeof(dlab_messaging_partitioned_log_metrics) == 1272, "dlab_messaging_partitioned_log_metrics");
 typedef struct dlab_messaging_partitioned_log_trace_row {
     /* [s] When (true time). */
     double time;
@@ -1734,8 +1743,7 @@ typedef struct dlab_messaging_queue_params {
     /* [1 .. 1000] Number of subscriptions of the topic. */
     int64_t subscriptions;
     /* [1 .. 1e+08, 0: off, DLAB_NO_QUEUE: no waiting room] Places in each queue, including locked
-     * messages; further messages are refused. One full subscription refuses for all. 0: a message is
-     * refused unless a consumer can take it at once. None: no limit. */
+     * messages; further messages are refused. One full subscription refuses for all. None: no limit. */
     int64_t queue;
     /* [1 .. 1e+06, 0: off] Number of unsuccessful deliveries after which a message leaves the queue:
      * RabbitMQ's delivery limit plus 1. None: no limit. */
@@ -1830,8 +1838,8 @@ typedef struct dlab_messaging_queue_params {
     double duration;
     /* [s, 0 .. 1e+06] Time at the start whose messages are not measured. */
     double warmup;
-    /* [s, 0 .. 1e+06] Longest time after duration, without crashes, in which the remaining messages are
-     * processed. */
+    /* [s, 0 .. 1e+06, inf: off] Longest time after duration, without faults, in which the remaining
+     * messages are processed. None: as long as they need, and faults under way take their course. */
     double heal_time;
     /* [s, 1e-06 .. 1e+06] Messages with a higher latency are late; they are still processed. */
     double deadline;
@@ -1930,8 +1938,11 @@ typedef struct dlab_messaging_queue_metrics {
     /* [0 .. 9e+15] Number of locks in the whole run that lasted for visibility_timeout, and so expired
      * unless they were renewed. */
     int64_t overdue_locks;
+    /* [0 .. 1] Share of the messages whose producer still waits at the end, for example after a lost
+     * confirmation without a timeout. */
+    dlab_ratio unanswered;
 } dlab_messaging_queue_metrics;
-_Static_assert(sizeof(dlab_messaging_queue_metrics) == 800, "dlab_messaging_queue_metrics");
+_Static_assert(sizeof(dlab_messaging_queue_metrics) == 816, "dlab_messaging_queue_metrics");
 typedef struct dlab_messaging_queue_load_row {
     /* [s, 0 .. inf] Start of the interval. */
     double time;
@@ -2472,7 +2483,8 @@ typedef struct dlab_messaging_stream_processor_params {
     /* [s, 0 .. 1e+06] Time from a crash until the job begins to restore its state. */
     dlab_distribution restart;
     /* Crashes, pauses and slowness of the job, which is node 0. After a crash it restores its last
-     * checkpoint. Faults end at `duration`. */
+     * checkpoint. No fault begins after `duration`. If a crash or pause has no duration, all faults end
+     * then. */
     dlab_ref faults;
     /* [s, 1e-06 .. 1e+09] Length of one interval of the series. */
     double interval;

@@ -998,6 +998,7 @@ enum {
 enum {
     DLAB_OBSERVABILITY_TRACE_PIPELINE_LOAD_OPEN = 0, DLAB_OBSERVABILITY_TRACE_PIPELINE_LOAD_CLOSED = 1,
     DLAB_OBSERVABILITY_TRACE_PIPELINE_LOAD_PARTLY_OPEN = 2, DLAB_OBSERVABILITY_TRACE_PIPELINE_LOAD_PACED = 3,
+    DLAB_OBSERVABILITY_TRACE_PIPELINE_LOAD_POOLED = 4,
 };
 enum {
     DLAB_OBSERVABILITY_TRACE_PIPELINE_PROFILE_STEADY = 0, DLAB_OBSERVABILITY_TRACE_PIPELINE_PROFILE_RAMP = 1,
@@ -1101,7 +1102,8 @@ typedef struct dlab_observability_trace_pipeline_params {
     unsigned char padding_0[7];
     /* How jobs arrive. open: independent of replies; closed: each client waits for a reply, thinks and
      * sends its next job; partly_open: sessions arrive, and each sends its jobs one after the other;
-     * paced: each client sends on a schedule, and late if it still waits for a reply. */
+     * paced: each client sends on a schedule, and late if it still waits for a reply; pooled: as open, but
+     * jobs wait while `clients` are in flight, and their time counts from when they were due. */
     int32_t load;
     /* How the arrival rate changes. ramp: it grows to peak_factor times arrival_rate in one period;
      * diurnal: it follows a day; bursts: bursts and calm alternate; pulse: one burst at the end of the
@@ -1120,7 +1122,7 @@ typedef struct dlab_observability_trace_pipeline_params {
     double period;
     /* [1e-06 .. 0.999] Share of time spent in bursts, or share of the period that the pulse takes. */
     double burst_share;
-    /* [1 .. 1e+06] Number of clients. */
+    /* [1 .. 1e+06] Number of clients. Alone, it brings a closed load; with arrival_rate, a pooled one. */
     int64_t clients;
     /* [s, 0 .. 1e+06] Time between a reply and the next job of the same client. */
     dlab_distribution think_time;
@@ -1598,7 +1600,7 @@ typedef struct dlab_observability_trace_pipeline_topology_cell {
     double target_concurrency;
     /* [0 .. 1e+06] Fewest replicas; 0: none after `scale_down_window` without a request, as with KEDA. */
     int64_t min_replicas;
-    /* [1 .. 1e+06] Most replicas that the autoscaler asks for. */
+    /* [1 .. 1e+06, 0: off] Most replicas that the autoscaler asks for. None: no limit. */
     int64_t max_replicas;
     /* [s, 0 .. 1e+06] Time from the decision to add a replica until it serves requests. */
     double startup_time;

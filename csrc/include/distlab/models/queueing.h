@@ -521,8 +521,11 @@ typedef struct dlab_queueing_fanout_latency_metrics {
     dlab_ratio server_time;
     /* [0 .. 1] Share of time that servers are busy, with copies; 0 if utilisation=0. */
     dlab_ratio busy;
+    /* [0 .. 1] Share of requests that get too few replies, and keep waiting for a server that is paused
+     * for good. */
+    dlab_ratio unanswered;
 } dlab_queueing_fanout_latency_metrics;
-_Static_assert(sizeof(dlab_queueing_fanout_latency_metrics) == 272, "dlab_queueing_fanout_latency_metrics");
+_Static_assert(sizeof(dlab_queueing_fanout_latency_metrics) == 288, "dlab_queueing_fanout_latency_metrics");
 typedef struct dlab_queueing_fanout_latency_calls_row {
     /* [0 .. inf] Number of the request. */
     int64_t request;
@@ -541,7 +544,7 @@ typedef struct dlab_queueing_fanout_latency_calls_row {
     /* [s, 0 .. inf] When it was finished or cancelled. */
     double end;
     /* Whether its reply came first, came later than that of the other copy, or never: it was cancelled, or
-     * its server crashed. */
+     * its server crashed or stays paused. */
     int32_t outcome;
 } dlab_queueing_fanout_latency_calls_row;
 _Static_assert(sizeof(dlab_queueing_fanout_latency_calls_row) == 72, "dlab_queueing_fanout_latency_calls_row");
@@ -741,8 +744,11 @@ typedef struct dlab_queueing_flow_control_pipeline_metrics {
     int32_t broken;
     /* [0 .. 9e+15] Number of items that the first stage did not take at once, including the warm-up. */
     int64_t blocked_arrivals;
+    /* [0 .. 1] Share of items that never leave, because of a pause without an end or a lack of memory. If
+     * a pause stops the source for good, it includes those that it cannot produce. */
+    dlab_ratio unanswered;
 } dlab_queueing_flow_control_pipeline_metrics;
-_Static_assert(sizeof(dlab_queueing_flow_control_pipeline_metrics) == 272, "dlab_queueing_flow_control_pipeline_metrics");
+_Static_assert(sizeof(dlab_queueing_flow_control_pipeline_metrics) == 288, "dlab_queueing_flow_control_pipeline_metrics");
 typedef struct dlab_queueing_flow_control_pipeline_by_stage_row {
     /* [0 .. 64] Number of the stage, from 1 on; 0 is the source. */
     int64_t stage;
@@ -922,7 +928,7 @@ typedef struct dlab_queueing_network_params {
      * limit. */
     int64_t capacity;
     /* [1 .. 1e+08, 0: off, DLAB_NO_QUEUE: no waiting room] Largest number of jobs at a station beyond one
-     * for each server; `capacity` applies too. 0: no waiting room. None: no limit. */
+     * for each server; `capacity` applies too. None: no limit. */
     int64_t queue;
     /* What happens to a request that finds this station full. reject: it is lost; block: it waits where it
      * is, and keeps its server there. A new request of an open load is lost in both cases. */
@@ -952,7 +958,7 @@ typedef struct dlab_queueing_network_params {
     double interval;
     /* Faults of the kinds crash, pause and slow; a node is a station, by name or row. Requests that are at
      * a crashed station or reach it fail, and a closed client then waits for at least its mean service
-     * demand. All faults end at `duration`. */
+     * demand. No fault begins after `duration`. */
     dlab_ref faults;
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
@@ -996,8 +1002,10 @@ typedef struct dlab_queueing_network_metrics {
     bool deadlocked;
     /* [s, 0 .. inf] Time of the first deadlock, counted from the start of the run; NaN without one. */
     dlab_ratio deadlock_time;
+    /* [0 .. 1] Share of the requests sent that never end, because of a deadlock or a pause without an end. */
+    dlab_ratio unanswered;
 } dlab_queueing_network_metrics;
-_Static_assert(sizeof(dlab_queueing_network_metrics) == 344, "dlab_queueing_network_metrics");
+_Static_assert(sizeof(dlab_queueing_network_metrics) == 360, "dlab_queueing_network_metrics");
 typedef struct dlab_queueing_network_station_load_row {
     /* [0 .. 64] The station. */
     int64_t station;
@@ -1125,7 +1133,7 @@ typedef struct dlab_queueing_network_stations_cell {
      * limit. */
     int64_t capacity;
     /* [1 .. 1e+08, 0: off, DLAB_NO_QUEUE: no waiting room] Largest number of jobs at a station beyond one
-     * for each server; `capacity` applies too. 0: no waiting room. None: no limit. */
+     * for each server; `capacity` applies too. None: no limit. */
     int64_t queue;
     /* What happens to a request that finds this station full. reject: it is lost; block: it waits where it
      * is, and keeps its server there. A new request of an open load is lost in both cases. */
@@ -1292,7 +1300,7 @@ typedef struct dlab_queueing_quantile_pipeline_params {
     /* [s, 1e-09 .. 1e+06, inf: off] Latency objective (SLO). None: no objective. */
     double deadline;
     /* Faults of the kinds crash, pause and slow; node i is server i. A crash loses the sketch of the
-     * current window, and requests begin again after the restart. All faults end with the schedule. */
+     * current window, and requests begin again after the restart. No fault begins after the schedule. */
     dlab_ref faults;
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
@@ -1330,8 +1338,11 @@ typedef struct dlab_queueing_quantile_pipeline_metrics {
     dlab_histogram latency;
     /* [s, 0 .. inf] Time that users wait, from when their request was due to the reply. */
     dlab_histogram true_latency;
+    /* [0 .. 1] Share of requests that get no reply, because their server is down for good. A true quantile
+     * that falls among them is infinite. */
+    dlab_ratio unanswered;
 } dlab_queueing_quantile_pipeline_metrics;
-_Static_assert(sizeof(dlab_queueing_quantile_pipeline_metrics) == 280, "dlab_queueing_quantile_pipeline_metrics");
+_Static_assert(sizeof(dlab_queueing_quantile_pipeline_metrics) == 296, "dlab_queueing_quantile_pipeline_metrics");
 typedef struct dlab_queueing_quantile_pipeline_windows_row {
     /* [s, 0 .. inf] Start of the window. */
     double time;
@@ -1348,7 +1359,7 @@ typedef struct dlab_queueing_quantile_pipeline_events_row {
     double due;
     /* [0 .. 9e+15] Number of its server. */
     int64_t server;
-    /* [s, 0 .. inf] Time that its user waits. */
+    /* [s, 0 .. inf] Time that its user waits; NaN without a reply. */
     double true_latency;
     /* [s, 0 .. inf] Recorded latency; NaN if the request was skipped, or a crash lost the record. */
     double latency;
@@ -1487,6 +1498,7 @@ extern const dlab_model dlab_queueing_scalability_law;
 enum {
     DLAB_QUEUEING_STATION_LOAD_OPEN = 0, DLAB_QUEUEING_STATION_LOAD_CLOSED = 1,
     DLAB_QUEUEING_STATION_LOAD_PARTLY_OPEN = 2, DLAB_QUEUEING_STATION_LOAD_PACED = 3,
+    DLAB_QUEUEING_STATION_LOAD_POOLED = 4,
 };
 enum {
     DLAB_QUEUEING_STATION_PROFILE_STEADY = 0, DLAB_QUEUEING_STATION_PROFILE_RAMP = 1,
@@ -1517,7 +1529,8 @@ enum {
 typedef struct dlab_queueing_station_params {
     /* How jobs arrive. open: independent of replies; closed: each client waits for a reply, thinks and
      * sends its next job; partly_open: sessions arrive, and each sends its jobs one after the other;
-     * paced: each client sends on a schedule, and late if it still waits for a reply. */
+     * paced: each client sends on a schedule, and late if it still waits for a reply; pooled: as open, but
+     * jobs wait while `clients` are in flight, and their time counts from when they were due. */
     int32_t load;
     /* How the arrival rate changes. ramp: it grows to peak_factor times arrival_rate in one period;
      * diurnal: it follows a day; bursts: bursts and calm alternate; pulse: one burst at the end of the
@@ -1536,7 +1549,7 @@ typedef struct dlab_queueing_station_params {
     double period;
     /* [1e-06 .. 0.999] Share of time spent in bursts, or share of the period that the pulse takes. */
     double burst_share;
-    /* [1 .. 1e+06] Number of clients. */
+    /* [1 .. 1e+06] Number of clients. Alone, it brings a closed load; with arrival_rate, a pooled one. */
     int64_t clients;
     /* [s, 0 .. 1e+06] Time between a reply and the next job of the same client. */
     dlab_distribution think_time;
@@ -1615,7 +1628,7 @@ typedef struct dlab_queueing_station_metrics {
     /* [1/s, 0 .. inf] Arrivals per second, including lost jobs. */
     dlab_ratio offered;
     /* [1/s, 0 .. inf] Departures per second while the measured jobs arrive. With the recursion (see
-     * `method`): between the departures of the first and the last served job. */
+     * `method`) and no overload: between the departures of the first and the last served job. */
     dlab_ratio throughput;
     /* [1/s, 0 .. inf] Departures per second of jobs that meet the deadline. */
     dlab_ratio goodput;
@@ -1633,8 +1646,11 @@ typedef struct dlab_queueing_station_metrics {
     dlab_ratio queue_length_mean;
     /* [0 .. inf] Mean number of jobs waiting or in service, counted in the same way. */
     dlab_ratio in_system_mean;
+    /* [0 .. 1] Share of jobs that never leave, because of a pause without an end. Once all clients wait
+     * like this, it includes those that they cannot send. */
+    dlab_ratio unanswered;
 } dlab_queueing_station_metrics;
-_Static_assert(sizeof(dlab_queueing_station_metrics) == 280, "dlab_queueing_station_metrics");
+_Static_assert(sizeof(dlab_queueing_station_metrics) == 296, "dlab_queueing_station_metrics");
 typedef struct dlab_queueing_station_jobs_row {
     /* [0 .. inf] Number of the arrival, including the warm-up. */
     int64_t job;

@@ -103,8 +103,9 @@ typedef struct dlab_replication_causal_store_params {
     double duration;
     /* [s, 0 .. 1e+06] Simulated time before measurements start. */
     double warmup;
-    /* [s, 0 .. 1e+06] Simulated time without faults after duration. When all writes have arrived, all
-     * sites must hold the same values. */
+    /* [s, 0 .. 1e+06, inf: off] Simulated time without faults after duration. When all writes have
+     * arrived, all sites must hold the same values. None: until every measured message is visible
+     * everywhere. */
     double heal_time;
     /* Check what users saw: session guarantees, causality, and whether it is linearizable. The history
      * takes about 250 bytes of memory for each operation. */
@@ -140,7 +141,7 @@ typedef struct dlab_replication_causal_store_metrics {
     dlab_histogram latency;
     /* [s, 0 .. inf] Latency of reads. */
     dlab_histogram read_latency;
-    /* [0 .. 1] Fraction of operations that were completed. Those still open at the end are left out. */
+    /* [0 .. 1] Fraction of the operations due in the measured time that were completed, however late. */
     dlab_ratio success_ratio;
     /* [0 .. 9e+15] Messages sent, including lost ones. */
     int64_t messages;
@@ -152,11 +153,12 @@ typedef struct dlab_replication_causal_store_metrics {
     double bytes;
     /* [s, 0 .. inf] Time of the first violation. */
     double broken_at;
-    /* The verdict of `is_linearizable` as a code: 0 yes, 1 no, 2 unknown. */
-    int32_t linearizable;
-    /* [0 .. 1] 1 if the history that clients saw is linearizable, 0 if not; NaN if it was not checked, or
-     * was too hard to check. */
+    /* Whether the history of every run was checked and is linearizable. */
+    bool linearizable;
+    /* [0 .. 1] 1 if the history that clients saw was checked and is linearizable, otherwise 0. */
     dlab_ratio is_linearizable;
+    /* The answer behind `linearizable`; unknown if the history was not checked, or was too hard to check. */
+    int32_t verdict_code;
     /* [s, 0 .. inf] Latency of writes. */
     dlab_histogram write_latency;
     /* [0 .. 1] Fraction of reads that missed an earlier write of the same client. */
@@ -176,7 +178,7 @@ typedef struct dlab_replication_causal_store_metrics {
     /* First invariant that was violated. */
     int32_t broken;
 } dlab_replication_causal_store_metrics;
-_Static_assert(sizeof(dlab_replication_causal_store_metrics) == 648, "dlab_replication_causal_store_metrics");
+_Static_assert(sizeof(dlab_replication_causal_store_metrics) == 656, "dlab_replication_causal_store_metrics");
 typedef struct dlab_replication_causal_store_trace_row {
     /* [s] When (true time). */
     double time;
@@ -401,8 +403,8 @@ typedef struct dlab_replication_crdt_replica_params {
     unsigned char padding_2[4];
     /* What goes wrong and when: rows of kind, time or rate, target and duration; none by default. */
     dlab_ref faults;
-    /* [s, 0 .. 1e+06] Longest simulated time after the last operation, without faults, in which the
-     * replicas become equal. */
+    /* [s, 0 .. 1e+06, inf: off] Simulated time after the last operation, without faults, in which the
+     * replicas become equal. None: 30 s, or as long as they need. */
     double heal_time;
     /* End the run at the first violation of an invariant. */
     bool stop_on_violation;
@@ -794,8 +796,8 @@ typedef struct dlab_replication_leader_follower_store_params {
     double duration;
     /* [s, 0 .. 1e+06] Simulated time before measurements start. */
     double warmup;
-    /* [s, 0 .. 1e+06] Simulated time without faults after duration. It is not measured, but shows which
-     * writes are lost. 0: no such phase. */
+    /* [s, 0 .. 1e+06] Simulated time without faults after duration. It is not measured, but shows whether
+     * the store recovers. 0: no such phase. */
     double heal_time;
     /* Check whether the history that sessions saw is linearizable. */
     bool check_history;
@@ -915,7 +917,7 @@ typedef struct dlab_replication_leader_follower_store_metrics {
     dlab_histogram latency;
     /* [s, 0 .. inf] Latency of reads. */
     dlab_histogram read_latency;
-    /* [0 .. 1] Fraction of operations that were completed. Those still open at the end are left out. */
+    /* [0 .. 1] Fraction of the operations due in the measured time that were completed, however late. */
     dlab_ratio success_ratio;
     /* [0 .. 9e+15] Messages sent, including lost ones. */
     int64_t messages;
@@ -927,17 +929,18 @@ typedef struct dlab_replication_leader_follower_store_metrics {
     double bytes;
     /* [s, 0 .. inf] Time of the first violation. */
     double broken_at;
-    /* The verdict of `is_linearizable` as a code: 0 yes, 1 no, 2 unknown. */
-    int32_t linearizable;
-    /* [0 .. 1] 1 if the history that clients saw is linearizable, 0 if not; NaN if it was not checked, or
-     * was too hard to check. */
+    /* Whether the history of every run was checked and is linearizable. */
+    bool linearizable;
+    /* [0 .. 1] 1 if the history that clients saw was checked and is linearizable, otherwise 0. */
     dlab_ratio is_linearizable;
+    /* The answer behind `linearizable`; unknown if the history was not checked, or was too hard to check. */
+    int32_t verdict_code;
     /* [0 .. 9e+15] Number of invariant violations. */
     int64_t violations;
     /* First invariant that was violated. */
     int32_t broken;
 } dlab_replication_leader_follower_store_metrics;
-_Static_assert(sizeof(dlab_replication_leader_follower_store_metrics) == 704, "dlab_replication_leader_follower_store_metrics");
+_Static_assert(sizeof(dlab_replication_leader_follower_store_metrics) == 712, "dlab_replication_leader_follower_store_metrics");
 typedef struct dlab_replication_leader_follower_store_trace_row {
     /* [s] When (true time). */
     double time;
@@ -1221,7 +1224,8 @@ typedef struct dlab_replication_leaderless_quorum_kv_params {
      * constant time can lock the clients of a closed loop in step. */
     double fsync_spread;
     /* sync: a server waits for each fsync, and drops a client's operation when the next one arrives;
-     * async: it goes on with all operations, and writes share the fsyncs of a commit log. */
+     * async: it goes on with all operations, and writes share the fsyncs of a commit log. With siblings it
+     * is always sync. */
     int32_t storage;
     /* on_demand: handoff_interval counts from the first hint; rounds: each server makes a round in every
      * handoff_interval, and sends a replica's hints from the second round in which it has any and the
@@ -1377,7 +1381,7 @@ typedef struct dlab_replication_leaderless_quorum_kv_metrics {
     dlab_histogram latency;
     /* [s, 0 .. inf] Latency of reads. */
     dlab_histogram read_latency;
-    /* [0 .. 1] Fraction of operations that were completed. Those still open at the end are left out. */
+    /* [0 .. 1] Fraction of the operations due in the measured time that were completed, however late. */
     dlab_ratio success_ratio;
     /* [0 .. 9e+15] Messages sent, including lost ones. */
     int64_t messages;
@@ -1389,11 +1393,12 @@ typedef struct dlab_replication_leaderless_quorum_kv_metrics {
     double bytes;
     /* [s, 0 .. inf] Time of the first violation. */
     double broken_at;
-    /* The verdict of `is_linearizable` as a code: 0 yes, 1 no, 2 unknown. */
-    int32_t linearizable;
-    /* [0 .. 1] 1 if the history that clients saw is linearizable, 0 if not; NaN if it was not checked, or
-     * was too hard to check. */
+    /* Whether the history of every run was checked and is linearizable. */
+    bool linearizable;
+    /* [0 .. 1] 1 if the history that clients saw was checked and is linearizable, otherwise 0. */
     dlab_ratio is_linearizable;
+    /* The answer behind `linearizable`; unknown if the history was not checked, or was too hard to check. */
+    int32_t verdict_code;
     /* [s, 0 .. inf] Latency of writes. */
     dlab_histogram write_latency;
     /* [0 .. 1] Fraction of reads that missed a write that had been acknowledged, to any client, before
@@ -1435,7 +1440,7 @@ typedef struct dlab_replication_leaderless_quorum_kv_metrics {
     /* First invariant that was violated. */
     int32_t broken;
 } dlab_replication_leaderless_quorum_kv_metrics;
-_Static_assert(sizeof(dlab_replication_leaderless_quorum_kv_metrics) == 656, "dlab_replication_leaderless_quorum_kv_metrics");
+_Static_assert(sizeof(dlab_replication_leaderless_quorum_kv_metrics) == 664, "dlab_replication_leaderless_quorum_kv_metrics");
 typedef struct dlab_replication_leaderless_quorum_kv_trace_row {
     /* [s] When (true time). */
     double time;
@@ -1850,8 +1855,8 @@ typedef struct dlab_replication_multi_leader_store_params {
     /* [s, 0 .. 1e+06] Simulated time before measurements start. Conflicts and lost writes are counted from
      * the beginning. */
     double warmup;
-    /* [s, 0 .. 1e+06] Longest simulated time after duration, without writes and faults, in which the sites
-     * become equal. */
+    /* [s, 0 .. 1e+06, inf: off] Longest simulated time after duration, without writes and faults, in which
+     * the sites become equal. None: as long as they need. */
     double heal_time;
     /* [s, 1e-06 .. 1e+06, inf: off] Time between looks at all sites, for divergent_fraction and the output
      * table sites. None: never. */
@@ -1894,8 +1899,8 @@ typedef struct dlab_replication_multi_leader_store_metrics {
     dlab_histogram lag;
     /* [0 .. inf] Number of different values that a read returns. */
     dlab_histogram siblings;
-    /* [s, 0 .. inf] Time from the end of all writes and faults until all sites are equal. NaN if heal_time
-     * was too short. */
+    /* [s, 0 .. inf] Time from the end of all writes and faults until all sites are equal. NaN if they do
+     * not become equal within heal_time. */
     double convergence_time;
     /* [1/s, 0 .. inf] Operations completed per second. */
     double throughput;
@@ -1903,7 +1908,7 @@ typedef struct dlab_replication_multi_leader_store_metrics {
     dlab_histogram latency;
     /* [s, 0 .. inf] Latency of reads. */
     dlab_histogram read_latency;
-    /* [0 .. 1] Fraction of operations that were completed. Those still open at the end are left out. */
+    /* [0 .. 1] Fraction of the operations due in the measured time that were completed, however late. */
     dlab_ratio success_ratio;
     /* [0 .. 9e+15] Messages sent, including lost ones. */
     int64_t messages;
@@ -1915,11 +1920,12 @@ typedef struct dlab_replication_multi_leader_store_metrics {
     double bytes;
     /* [s, 0 .. inf] Time of the first violation. */
     double broken_at;
-    /* The verdict of `is_linearizable` as a code: 0 yes, 1 no, 2 unknown. */
-    int32_t linearizable;
-    /* [0 .. 1] 1 if the history that clients saw is linearizable, 0 if not; NaN if it was not checked, or
-     * was too hard to check. */
+    /* Whether the history of every run was checked and is linearizable. */
+    bool linearizable;
+    /* [0 .. 1] 1 if the history that clients saw was checked and is linearizable, otherwise 0. */
     dlab_ratio is_linearizable;
+    /* The answer behind `linearizable`; unknown if the history was not checked, or was too hard to check. */
+    int32_t verdict_code;
     /* [s, 0 .. inf] Latency of writes. */
     dlab_histogram write_latency;
     /* [0 .. 1] Fraction of reads that missed an earlier write of the same client. */
@@ -1939,7 +1945,7 @@ typedef struct dlab_replication_multi_leader_store_metrics {
     /* First invariant that was violated. */
     int32_t broken;
 } dlab_replication_multi_leader_store_metrics;
-_Static_assert(sizeof(dlab_replication_multi_leader_store_metrics) == 648, "dlab_replication_multi_leader_store_metrics");
+_Static_assert(sizeof(dlab_replication_multi_leader_store_metrics) == 656, "dlab_replication_multi_leader_store_metrics");
 typedef struct dlab_replication_multi_leader_store_trace_row {
     /* [s] When (true time). */
     double time;
@@ -2263,7 +2269,7 @@ typedef struct dlab_replication_multi_region_metrics {
     dlab_histogram latency;
     /* [s, 0 .. inf] Latency of reads. */
     dlab_histogram read_latency;
-    /* [0 .. 1] Fraction of operations that were completed. Those still open at the end are left out. */
+    /* [0 .. 1] Fraction of the operations due in the measured time that were completed, however late. */
     dlab_ratio success_ratio;
     /* [0 .. 9e+15] Messages sent, including lost ones. */
     int64_t messages;
@@ -2275,11 +2281,12 @@ typedef struct dlab_replication_multi_region_metrics {
     double bytes;
     /* [s, 0 .. inf] Time of the first violation. */
     double broken_at;
-    /* The verdict of `is_linearizable` as a code: 0 yes, 1 no, 2 unknown. */
-    int32_t linearizable;
-    /* [0 .. 1] 1 if the history that clients saw is linearizable, 0 if not; NaN if it was not checked, or
-     * was too hard to check. */
+    /* Whether the history of every run was checked and is linearizable. */
+    bool linearizable;
+    /* [0 .. 1] 1 if the history that clients saw was checked and is linearizable, otherwise 0. */
     dlab_ratio is_linearizable;
+    /* The answer behind `linearizable`; unknown if the history was not checked, or was too hard to check. */
+    int32_t verdict_code;
     /* [0 .. 9e+15] Number of invariant violations. */
     int64_t violations;
     /* First invariant that was violated. */
@@ -2287,7 +2294,7 @@ typedef struct dlab_replication_multi_region_metrics {
     /* [0 .. 9e+15] Number of automatic failovers that failed and were left to operators. */
     int64_t failed_failovers;
 } dlab_replication_multi_region_metrics;
-_Static_assert(sizeof(dlab_replication_multi_region_metrics) == 496, "dlab_replication_multi_region_metrics");
+_Static_assert(sizeof(dlab_replication_multi_region_metrics) == 504, "dlab_replication_multi_region_metrics");
 typedef struct dlab_replication_multi_region_trace_row {
     /* [s] When (true time). */
     double time;

@@ -129,8 +129,7 @@ typedef struct dlab_services_autoscaler_params {
 } dlab_services_autoscaler_params;
 _Static_assert(sizeof(dlab_services_autoscaler_params) == 376, "dlab_services_autoscaler_params");
 typedef struct dlab_services_autoscaler_metrics {
-    /* [s, 0 .. inf] Time from the arrival of a request to its reply; those still waiting at the end are
-     * left out. */
+    /* [s, 0 .. inf] Time from the arrival of a request to its reply. */
     dlab_histogram latency;
     /* [1/s, 0 .. inf] Requests that arrive per second. */
     dlab_ratio offered;
@@ -138,8 +137,7 @@ typedef struct dlab_services_autoscaler_metrics {
     dlab_ratio throughput;
     /* [1/s, 0 .. inf] Requests served within the deadline per second. */
     dlab_ratio goodput;
-    /* [0 .. 1] Share of requests served within the deadline. Those still waiting at the end count if they
-     * are late. */
+    /* [0 .. 1] Share of requests served within the deadline. */
     dlab_ratio success_ratio;
     /* [0 .. 1] Share of requests that found the queue full. */
     dlab_ratio rejected;
@@ -177,8 +175,10 @@ typedef struct dlab_services_autoscaler_metrics {
     double cost;
     /* [0 .. inf] Price of a million served requests. */
     double cost_per_million;
+    /* [0 .. 1] Share of requests that get no reply, for example because all replicas are down for good. */
+    dlab_ratio unanswered;
 } dlab_services_autoscaler_metrics;
-_Static_assert(sizeof(dlab_services_autoscaler_metrics) == 296, "dlab_services_autoscaler_metrics");
+_Static_assert(sizeof(dlab_services_autoscaler_metrics) == 312, "dlab_services_autoscaler_metrics");
 typedef struct dlab_services_autoscaler_fleet_row {
     /* [s, 0 .. inf] Start of the interval. */
     double time;
@@ -454,7 +454,7 @@ typedef struct dlab_services_container_pod_metrics {
     dlab_histogram added_latency;
     /* [0 .. 1] Share of requests that no kill, fault, error or refused call makes fail. */
     dlab_ratio success_ratio;
-    /* [1/s, 0 .. inf] Successful requests per second. */
+    /* [1/s, 0 .. inf] Successful replies per second, until the last request arrives. */
     dlab_ratio throughput;
     /* [0 .. inf] Mean number of cores that the application of a pod uses. */
     dlab_ratio app_cpu_use;
@@ -618,6 +618,7 @@ extern const dlab_model dlab_services_container_pod;
 enum {
     DLAB_SERVICES_GRAPH_LOAD_OPEN = 0, DLAB_SERVICES_GRAPH_LOAD_CLOSED = 1,
     DLAB_SERVICES_GRAPH_LOAD_PARTLY_OPEN = 2, DLAB_SERVICES_GRAPH_LOAD_PACED = 3,
+    DLAB_SERVICES_GRAPH_LOAD_POOLED = 4,
 };
 enum {
     DLAB_SERVICES_GRAPH_PROFILE_STEADY = 0, DLAB_SERVICES_GRAPH_PROFILE_RAMP = 1,
@@ -737,7 +738,8 @@ enum {
 typedef struct dlab_services_graph_params {
     /* How jobs arrive. open: independent of replies; closed: each client waits for a reply, thinks and
      * sends its next job; partly_open: sessions arrive, and each sends its jobs one after the other;
-     * paced: each client sends on a schedule, and late if it still waits for a reply. */
+     * paced: each client sends on a schedule, and late if it still waits for a reply; pooled: as open, but
+     * jobs wait while `clients` are in flight, and their time counts from when they were due. */
     int32_t load;
     /* How the arrival rate changes. ramp: it grows to peak_factor times arrival_rate in one period;
      * diurnal: it follows a day; bursts: bursts and calm alternate; pulse: one burst at the end of the
@@ -756,7 +758,7 @@ typedef struct dlab_services_graph_params {
     double period;
     /* [1e-06 .. 0.999] Share of time spent in bursts, or share of the period that the pulse takes. */
     double burst_share;
-    /* [1 .. 1e+06] Number of clients. */
+    /* [1 .. 1e+06] Number of clients. Alone, it brings a closed load; with arrival_rate, a pooled one. */
     int64_t clients;
     /* [s, 0 .. 1e+06] Time between a reply and the next job of the same client. */
     dlab_distribution think_time;
@@ -1064,7 +1066,7 @@ typedef struct dlab_services_graph_params {
     double target_concurrency;
     /* [0 .. 1e+06] Fewest replicas; 0: none after `scale_down_window` without a request, as with KEDA. */
     int64_t min_replicas;
-    /* [1 .. 1e+06] Most replicas that the autoscaler asks for. */
+    /* [1 .. 1e+06, 0: off] Most replicas that the autoscaler asks for. None: no limit. */
     int64_t max_replicas;
     /* [s, 0 .. 1e+06] Time from the decision to add a replica until it serves requests. */
     double startup_time;
@@ -1138,8 +1140,8 @@ typedef struct dlab_services_graph_params {
     double zipf;
     /* [0 .. 1, -1: off] Share of requests that are reads. None: 0.9, or 0 if no component takes reads. */
     double read_fraction;
-    /* [s, 0 .. 1e+06] Longest time after the last reply in which components work off their backlogs. If
-     * they answer nothing for this long, and at least 60 s, the open requests count as unanswered. */
+    /* [s, 0 .. 1e+06, -1: off] Longest time after the last reply in which components work off their
+     * backlogs. Open requests wait at least as long for a component. None: as long as there is progress. */
     double drain_time;
     /* Whether components begin without a leader and with empty caches, instead of in their steady state. */
     bool cold_start;
@@ -1234,9 +1236,12 @@ typedef struct dlab_services_graph_metrics {
     /* [0 .. 1] Share of requests that get no reply and have no timeout, for example after a lost message.
      * Once all clients wait like this, it includes those that they cannot send. */
     dlab_ratio unanswered;
-    /* [0 .. 1] 1 if the history that users saw is linearizable, 0 if not; NaN without check_history, or if
-     * it was too hard to check. */
+    /* [0 .. 1] 1 if the history that users saw was checked (`check_history`) and is linearizable,
+     * otherwise 0. */
     dlab_ratio is_linearizable;
+    /* The answer behind `is_linearizable`; unknown without check_history, or if the history was too hard
+     * to check. */
+    int32_t verdict_code;
     /* [0 .. 1] Fraction of reads that missed an earlier write of the same client. */
     dlab_ratio read_your_writes;
     /* [0 .. 1] Fraction of reads that returned an older value than an earlier read of the same client. */
@@ -1266,7 +1271,7 @@ typedef struct dlab_services_graph_metrics {
     /* [s, 0 .. inf] Age of the oldest copy that was used as a fallback in the whole run; 0 if none was. */
     double oldest_fallback;
 } dlab_services_graph_metrics;
-_Static_assert(sizeof(dlab_services_graph_metrics) == 616, "dlab_services_graph_metrics");
+_Static_assert(sizeof(dlab_services_graph_metrics) == 624, "dlab_services_graph_metrics");
 typedef struct dlab_services_graph_services_row {
     /* [0 .. 1024] The service. */
     int64_t service;
@@ -1798,7 +1803,7 @@ typedef struct dlab_services_graph_topology_cell {
     double target_concurrency;
     /* [0 .. 1e+06] Fewest replicas; 0: none after `scale_down_window` without a request, as with KEDA. */
     int64_t min_replicas;
-    /* [1 .. 1e+06] Most replicas that the autoscaler asks for. */
+    /* [1 .. 1e+06, 0: off] Most replicas that the autoscaler asks for. None: no limit. */
     int64_t max_replicas;
     /* [s, 0 .. 1e+06] Time from the decision to add a replica until it serves requests. */
     double startup_time;
@@ -2226,8 +2231,11 @@ typedef struct dlab_services_load_balancer_metrics {
     int64_t violations;
     /* First invariant that was violated. */
     int32_t broken;
+    /* [0 .. 1] Share of requests that get no reply and have no timeout, because their server is paused for
+     * good. */
+    dlab_ratio unanswered;
 } dlab_services_load_balancer_metrics;
-_Static_assert(sizeof(dlab_services_load_balancer_metrics) == 392, "dlab_services_load_balancer_metrics");
+_Static_assert(sizeof(dlab_services_load_balancer_metrics) == 408, "dlab_services_load_balancer_metrics");
 typedef struct dlab_services_load_balancer_servers_row {
     /* [0 .. 10000] The server: first the initial ones, then added ones, then replacements. */
     int64_t server;

@@ -313,7 +313,7 @@ typedef struct dlab_sharding_partitioned_store_params {
      * `load`. */
     double interval;
     /* Faults of the kinds crash, pause and slow; node i is shard i. A crashed shard keeps its keys, but
-     * requests that call it fail. All faults end at `duration`. */
+     * requests that call it fail. No fault begins after `duration`. */
     dlab_ref faults;
     unsigned char padding_0[4];
     /* A textbook mistake that the model makes on purpose. */
@@ -400,12 +400,15 @@ typedef struct dlab_sharding_partitioned_store_metrics {
     int64_t violations;
     /* First invariant that was violated. */
     int32_t broken;
-    /* [0 .. 1] Share of the requests that no crash ends. Latencies and calls per request count only these. */
+    /* [0 .. 1] Share of the requests that get their replies. Latencies and calls per request count only
+     * these. */
     dlab_ratio success_ratio;
     /* [0 .. inf] Orders that the shards read for one query; NaN without a data_model. */
     dlab_ratio orders_read;
+    /* [0 .. 1] Share of requests that get no reply, because a shard is paused for good. */
+    dlab_ratio unanswered;
 } dlab_sharding_partitioned_store_metrics;
-_Static_assert(sizeof(dlab_sharding_partitioned_store_metrics) == 912, "dlab_sharding_partitioned_store_metrics");
+_Static_assert(sizeof(dlab_sharding_partitioned_store_metrics) == 928, "dlab_sharding_partitioned_store_metrics");
 typedef struct dlab_sharding_partitioned_store_load_row {
     /* [s, 0 .. inf] Beginning of the interval. */
     double time;
@@ -458,7 +461,7 @@ _Static_assert(sizeof(dlab_sharding_partitioned_store_ledger_row) == 40, "dlab_s
 typedef struct dlab_sharding_partitioned_store_events_row {
     /* [s, 0 .. inf] Arrival of the request. */
     double start;
-    /* [s, 0 .. inf] Time of its last reply. */
+    /* [s, 0 .. inf] Time of its last reply; NaN if that never comes. */
     double end;
     /* [0 .. 9e+15] Its calls to shards. */
     int64_t calls;

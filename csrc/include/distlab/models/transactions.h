@@ -87,7 +87,8 @@ typedef struct dlab_transactions_atomic_commit_params {
     double vote_no;
     /* [0 .. 1] Fraction of the transactions that lock the same row at participant 1. */
     double hot_fraction;
-    /* [s, 0 .. 1e+06] Longest simulated time after the last arrival, in which open transactions can end. */
+    /* [s, 0 .. 1e+06, inf: off] Longest simulated time after the last arrival, in which open transactions
+     * can end. None: as long as they make progress. */
     double drain_limit;
     /* [s, 0 .. 1e+06] One-way delay of a message. */
     dlab_distribution delay;
@@ -154,6 +155,8 @@ _Static_assert(sizeof(dlab_transactions_atomic_commit_params) == 544, "dlab_tran
 typedef struct dlab_transactions_atomic_commit_metrics {
     /* [0 .. 1] Fraction of the transactions that committed. */
     dlab_ratio success_ratio;
+    /* [0 .. 1] Share of the transactions that no node has decided when the run ends. */
+    dlab_ratio unanswered;
     /* [0 .. 9e+15] Transactions that a node committed and none aborted. */
     int64_t committed;
     /* [0 .. 9e+15] Transactions that were aborted, or that no participant prepared. */
@@ -165,9 +168,10 @@ typedef struct dlab_transactions_atomic_commit_metrics {
     int64_t blocked_transactions;
     /* [0 .. 9e+15] Transactions that are still in doubt at a participant when the run ends. */
     int64_t unresolved;
-    /* [1/s, 0 .. inf] Committed transactions per second of the run. */
+    /* [1/s, 0 .. inf] Committed transactions per second, until the last one arrives. */
     double throughput;
-    /* [0 .. inf] Mean number of transactions that are in doubt at one participant. */
+    /* [0 .. inf] Mean number of transactions that are in doubt at one participant, until the last one
+     * arrives. */
     double in_doubt;
     /* [s, 0 .. inf] Longest time for which one transaction kept the hot row locked, or others asked for it
      * and none committed; NaN if there is no hot row. */
@@ -202,7 +206,7 @@ typedef struct dlab_transactions_atomic_commit_metrics {
     /* First invariant that was violated. */
     int32_t broken;
 } dlab_transactions_atomic_commit_metrics;
-_Static_assert(sizeof(dlab_transactions_atomic_commit_metrics) == 480, "dlab_transactions_atomic_commit_metrics");
+_Static_assert(sizeof(dlab_transactions_atomic_commit_metrics) == 496, "dlab_transactions_atomic_commit_metrics");
 typedef struct dlab_transactions_atomic_commit_trace_row {
     /* [s] When (true time). */
     double time;
@@ -830,7 +834,8 @@ typedef struct dlab_transactions_saga_params {
     /* [0 .. 1] Share of its interval over which each poll is spread at random. Polls and durable timers
      * that became due during an outage are spread in the same way after the restart. */
     double timer_jitter;
-    /* [s, 1e-06 .. 1e+07] Longest time that a run continues after its last saga has arrived. */
+    /* [s, 1e-06 .. 1e+07, inf: off] Longest time that a run continues after its last saga has arrived.
+     * None: as long as sagas make progress. */
     double drain_limit;
     /* [s, 1e-06 .. 1e+07] Length of the intervals of peak_rate and of the table `progress`. */
     double progress_interval;
@@ -855,6 +860,8 @@ typedef struct dlab_transactions_saga_metrics {
     dlab_ratio compensated_fraction;
     /* [0 .. 1] Share of sagas that will not end without an operator. */
     dlab_ratio stuck_fraction;
+    /* [0 .. 1] Share of the sagas that never end: they are stuck or unfinished. */
+    dlab_ratio unanswered;
     /* [s, 0 .. inf] Time from the arrival of a saga until it has completed or is compensated. */
     dlab_histogram latency;
     /* [s, 0 .. inf] Time from the arrival of a saga until it has completed. */
@@ -874,7 +881,7 @@ typedef struct dlab_transactions_saga_metrics {
     int64_t parked;
     /* [0 .. 9e+15] Stuck sagas that nobody knows of. */
     int64_t unnoticed;
-    /* [0 .. 9e+15] Sagas that were still under way at drain_limit or recovery_limit. */
+    /* [0 .. 9e+15] Sagas that were still under way when the run ended. */
     int64_t unfinished;
     /* [0 .. 9e+15] Sagas that ended with neither exactly one effect of each step nor none at all. */
     int64_t torn;
@@ -928,7 +935,7 @@ typedef struct dlab_transactions_saga_metrics {
     /* First invariant that was violated. */
     int32_t broken;
 } dlab_transactions_saga_metrics;
-_Static_assert(sizeof(dlab_transactions_saga_metrics) == 776, "dlab_transactions_saga_metrics");
+_Static_assert(sizeof(dlab_transactions_saga_metrics) == 792, "dlab_transactions_saga_metrics");
 typedef struct dlab_transactions_saga_trace_row {
     /* [s] When (true time). */
     double time;
