@@ -142,7 +142,7 @@ def test_recipes_pickles_and_the_command_line(capsys):
     assert run_recipe(run.recipe).fingerprint == run.fingerprint
     topology = "topology=name=api, calls=db; name=db, model=consensus.raft"
     words = [GRAPH, topology, "jobs=300", "arrival_rate=100"]
-    assert run_recipe([*words, "db.nodes=3"]).fingerprint == run.fingerprint
+    assert run_recipe([*words, "db.nodes=3", run.recipe.split()[-1]]).fingerprint == run.fingerprint
     assert main(["sweep", *words, "db.nodes=3,5", "--reps", "2", "--columns", "db.violations"]) == 0
     assert "db.nodes" in capsys.readouterr().out
 

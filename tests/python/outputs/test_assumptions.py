@@ -212,8 +212,9 @@ def test_the_line_is_short_and_true(model):
 @pytest.mark.filterwarnings("ignore::distlab.DistlabWarning")
 @pytest.mark.parametrize("model", [model for model in dl.models() if model.built_in], ids=lambda m: m.name)
 def test_each_named_default_has_an_effect(model):
-    # The suspicion timeout and the agent's buffer act only when something goes wrong.
+    # The clients' driver, the suspicion timeout and the agent's buffer act only when something goes wrong.
     trouble = {
+        "consensus.raft": {"crash_rate": 1},
         "links.gossip_membership": {"crashes": 1},
         "observability.log_pipeline": {"incident_start": 10},
     }
