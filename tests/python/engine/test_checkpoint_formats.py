@@ -17,6 +17,7 @@ import distlab as dl
 from distlab import cli
 from distlab._engine import calls, checkpoint, executor
 from distlab._stored import format1
+from former_defaults import FORMER
 from growing import NAME, become
 
 STORED = Path(__file__).resolve().parents[2] / "stored"
@@ -29,6 +30,15 @@ from test_stored import EXPECTED, LAYOUTS, again, lost, without_hashes
 
 CALL = {"order": ["first", "last"], "keep": {"load": 5, "jobs": None}, "reps": 4, "seed": 3}
 OLD_COLUMNS = ("length_mean", "length_p99", "total", "code")
+
+# The former defaults of those parameters that the stored checkpoint has.
+STORED_RAFT = {
+    name: FORMER["consensus.raft"][name]
+    for name in (
+        "batch", "pipeline", "pipeline_bytes", "uncommitted_bytes", "storage", "log_capacity",
+        "snapshot_every", "chunk_bytes",
+    )
+}  # fmt: skip
 
 
 @pytest.fixture
@@ -93,7 +103,6 @@ def test_rows_that_differ_in_their_last_bit_are_outdated(tmp_path: Path) -> None
     assert lost(expected, again(make.told(dl.load(path, call=1)))) == []
 
 
-@pytest.mark.former_defaults
 @pytest.mark.may_warn("event: still open when a run ended", "unsettled")
 def test_rows_with_raft_s_probe_in_their_metrics_are_not_continued(tmp_path: Path) -> None:
     """The stored files measured it, so their rows and today's do not belong in one result."""
@@ -102,18 +111,18 @@ def test_rows_with_raft_s_probe_in_their_metrics_are_not_continued(tmp_path: Pat
     for folder, call in (("checkpoints", cases.CHECKPOINTS["raft"]["call"]), ("checkpoints_2", second)):
         path = Path(shutil.copy(STORED / folder / "raft.sqlite", tmp_path / f"{folder}.sqlite"))
         with pytest.warns(dl.DistlabWarning, match="outdated row"):
-            result = dl.sweep("consensus.raft", checkpoint=path, threads=1, **call)
+            result = dl.sweep("consensus.raft", checkpoint=path, threads=1, **STORED_RAFT | call)
         assert result.reused == 0 and not result.unrecorded
     old = dl.load(tmp_path / "checkpoints_2.sqlite", call=1)
     assert old.reps == 2 and (old.array["throughput"] > 0).all()
 
 
-@pytest.mark.former_defaults
 def test_outdated_rows_of_format_1_can_be_read(tmp_path: Path) -> None:
     path, about = tmp_path / "old.sqlite", EXPECTED["checkpoints"]["raft"]
     shutil.copy(STORED / "checkpoints" / "raft.sqlite", path)
     with pytest.warns(dl.DistlabWarning, match=r"1 outdated row,.*dl\.load\(.*old\.sqlite., call=1\) reads"):
-        dl.sweep("consensus.raft", checkpoint=path, threads=1, **cases.CHECKPOINTS["raft"]["call"])
+        call = STORED_RAFT | cases.CHECKPOINTS["raft"]["call"]
+        dl.sweep("consensus.raft", checkpoint=path, threads=1, **call)
     old = dl.load(path, call=1)
     assert old.provenance["distlab"] == EXPECTED["version"]
     assert about["held"] == [[0, 0, 1, 1]]

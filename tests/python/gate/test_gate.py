@@ -131,7 +131,6 @@ def test_one_loss_refutes_never():
     assert 0 < np.count_nonzero(found.values) < 5 and found.verdict == "fail"
 
 
-@pytest.mark.former_defaults
 def test_what_proves_nothing_does_not_pass():
     late = own("success_ratio >= 99%", "faults+=(kind=crash, node=0, time=1h)")
     assert (late.verdict, late.reason) == ("undecided", "the fault changed nothing")

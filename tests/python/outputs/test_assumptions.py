@@ -212,9 +212,8 @@ def test_the_line_is_short_and_true(model):
 @pytest.mark.filterwarnings("ignore::distlab.DistlabWarning")
 @pytest.mark.parametrize("model", [model for model in dl.models() if model.built_in], ids=lambda m: m.name)
 def test_each_named_default_has_an_effect(model):
-    # The clients' driver, the suspicion timeout and the agent's buffer act only when something goes wrong.
+    # The suspicion timeout and the agent's buffer act only when something goes wrong.
     trouble = {
-        "consensus.raft": {"crash_rate": 1},
         "links.gossip_membership": {"crashes": 1},
         "observability.log_pipeline": {"incident_start": 10},
     }
@@ -222,7 +221,9 @@ def test_each_named_default_has_an_effect(model):
     run = model()
     for name in assumptions.find_assumed(run):
         trials = itertools.product(range(1, 21), _list_other_values(run, name))
-        assert any(_changes_metrics(model, seed, name, value) for seed, value in trials), name
+        # The clients' driver acts only when a server fails.
+        tried = functools.partial(model, crash_rate=1) if name == "driver" else model
+        assert any(_changes_metrics(tried, seed, name, value) for seed, value in trials), name
 
 
 def _list_other_values(run, name):

@@ -93,7 +93,9 @@ CASES = {
         "links.rpc_ambiguity", {"calls": [10, 2000, 20], "think_time": 0, "service": 1, "timeout": 0.01}
     ),
     "flat_axis": Case(STATION, {"capacity": [1000, 2000, 3000], "arrival_rate": 20, "jobs": 50}, WHOLE),
-    "left_out": Case(RAFT, {"preset": "etcd", "cold_start": True, "clients": [1, 2, 3], "duration": 3}, WHOLE),
+    "left_out": Case(
+        RAFT, {"preset": "etcd", "cold_start": True, "clients": [1, 2, 3], "duration": 3}, WHOLE
+    ),
     "precision": Case(
         STATION, {"jobs": [3000, 20, 4000], "arrival_rate": 20, "precision": 0.1, "reps": 5, "reps_max": 5}
     ),
