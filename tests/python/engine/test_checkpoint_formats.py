@@ -110,8 +110,9 @@ def test_rows_with_raft_s_probe_in_their_metrics_are_not_continued(tmp_path: Pat
               "loss": [0, 0.1], "reps": 3, "seed": 3}  # fmt: skip
     for folder, call in (("checkpoints", cases.CHECKPOINTS["raft"]["call"]), ("checkpoints_2", second)):
         path = Path(shutil.copy(STORED / folder / "raft.sqlite", tmp_path / f"{folder}.sqlite"))
+        former = FORMER["consensus.raft"] if path.stem == "checkpoints_2" else STORED_RAFT
         with pytest.warns(dl.DistlabWarning, match="outdated row"):
-            result = dl.sweep("consensus.raft", checkpoint=path, threads=1, **STORED_RAFT | call)
+            result = dl.sweep("consensus.raft", checkpoint=path, threads=1, **former | call)
         assert result.reused == 0 and not result.unrecorded
     old = dl.load(tmp_path / "checkpoints_2.sqlite", call=1)
     assert old.reps == 2 and (old.array["throughput"] > 0).all()
@@ -120,8 +121,8 @@ def test_rows_with_raft_s_probe_in_their_metrics_are_not_continued(tmp_path: Pat
 def test_outdated_rows_of_format_1_can_be_read(tmp_path: Path) -> None:
     path, about = tmp_path / "old.sqlite", EXPECTED["checkpoints"]["raft"]
     shutil.copy(STORED / "checkpoints" / "raft.sqlite", path)
+    call = STORED_RAFT | cases.CHECKPOINTS["raft"]["call"]
     with pytest.warns(dl.DistlabWarning, match=r"1 outdated row,.*dl\.load\(.*old\.sqlite., call=1\) reads"):
-        call = STORED_RAFT | cases.CHECKPOINTS["raft"]["call"]
         dl.sweep("consensus.raft", checkpoint=path, threads=1, **call)
     old = dl.load(path, call=1)
     assert old.provenance["distlab"] == EXPECTED["version"]

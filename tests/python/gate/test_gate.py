@@ -137,7 +137,8 @@ def test_what_proves_nothing_does_not_pass():
     silent = own("latency_p99 < 1s", "error_probability=1")
     assert (silent.verdict, silent.reason) == ("undecided", "10 of 10 runs have no value")
     fault = "faults+=(kind=isolate, target=leader, time=2s)"
-    raft = "consensus.raft(bug=read_index_without_quorum, check_quorum=false, duration=4s, heal_time=0)"
+    planted = {"bug": "read_index_without_quorum", "check_quorum": False}
+    raft = dl.setup(dl.preset("blocking_raft"), **planted, duration=4, heal_time=0)
     broken = own("messages > 0", fault, raft, reps=3)
     assert broken.verdict == "fail" and "invariant" in broken.reason
 

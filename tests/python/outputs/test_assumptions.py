@@ -221,8 +221,8 @@ def test_each_named_default_has_an_effect(model):
     run = model()
     for name in assumptions.find_assumed(run):
         trials = itertools.product(range(1, 21), _list_other_values(run, name))
-        # The clients' driver acts only when a server fails.
-        tried = functools.partial(model, crash_rate=1) if name == "driver" else model
+        # These act only when a server fails.
+        tried = functools.partial(model, crash_rate=1) if name in ("driver", "election_spread") else model
         assert any(_changes_metrics(tried, seed, name, value) for seed, value in trials), name
 
 
