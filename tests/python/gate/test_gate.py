@@ -131,7 +131,6 @@ def test_one_loss_refutes_never():
     assert 0 < np.count_nonzero(found.values) < 5 and found.verdict == "fail"
 
 
-@pytest.mark.former_defaults
 def test_what_proves_nothing_does_not_pass():
     late = own("success_ratio >= 99%", "faults+=(kind=crash, node=0, time=1h)")
     assert (late.verdict, late.reason) == ("undecided", "the fault changed nothing")
@@ -139,7 +138,8 @@ def test_what_proves_nothing_does_not_pass():
     silent = own(["latency_p99 < 1s", "success_ratio >= 0"], "error_probability=1")
     assert (silent.verdict, silent.reason) == ("undecided", "10 of 10 runs have no value")
     fault = "faults+=(kind=isolate, target=leader, time=2s)"
-    raft = "consensus.raft(bug=read_index_without_quorum, check_quorum=false, duration=4s, heal_time=0)"
+    planted = {"bug": "read_index_without_quorum", "check_quorum": False}
+    raft = dl.setup(dl.preset("blocking_raft"), **planted, duration=4, heal_time=0)
     broken = own("messages > 0", fault, raft, reps=3)
     assert broken.verdict == "fail" and "invariant" in broken.reason
 
