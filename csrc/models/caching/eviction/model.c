@@ -323,6 +323,7 @@ const dlab_model dlab_caching_eviction = {
     .time_scales = time_scales,
     .steps = steps,
     .course = "windows.hit_ratio",
+    .results_version = 1,
     .shared_words = DLAB_SHARED_WORDS(
         DLAB_STORED_WORD("duration", "request_count", "duration * arrival_rate", .compute = count_requests),
         DLAB_STORED_WORD("warmup", "warmup_fraction", "warmup * arrival_rate / request_count",

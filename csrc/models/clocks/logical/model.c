@@ -267,5 +267,6 @@ const dlab_model dlab_clocks_logical = {
     .steps = steps,
     .failures = "violations lost_writes reversed broken_snapshots false_concurrency refused",
     .course = "series.throughput series.hlc_lead_max series.queue_length",
+    .results_version = 1,
     .shared_words = DLAB_SHARED_WORDS(DLAB_ALIAS("nodes", "processes")),
 };

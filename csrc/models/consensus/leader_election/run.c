@@ -2,8 +2,8 @@
  * detection time. False suspicions arrive at a constant rate while a node has none. Each is withdrawn after a
  * random time, unless the suspected leader has really failed meanwhile.
  *
- * A fault of one node is treated like the model's own failure: detectors notice it, and it reaches the link to
- * the store. A repair also ends the model's own failure. */
+ * A fault of one node is treated like the model's own failure: detectors notice it, and it reaches the link
+ * to the store. A repair also ends the model's own failure. */
 #include <math.h>
 
 #include "engine/sim/cut_short.h"

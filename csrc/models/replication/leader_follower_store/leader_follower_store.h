@@ -348,4 +348,7 @@ typedef struct dlab_leader_follower_store_search_target {
 void dlab_leader_follower_store_search_target_open(dlab_leader_follower_store_search_target *search,
                                                    const dlab_leader_follower_store *like);
 
+/* How a search finds each planted bug. */
+extern const dlab_recipe dlab_leader_follower_store_recipes[];
+
 #endif

@@ -448,14 +448,6 @@ static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab
     return DLAB_OK;
 }
 
-static const dlab_recipe recipes[] = {
-    { "promote_laggard", "strategy=breadth_first timeouts=1 operations=1" },
-    { "ack_before_ship", "strategy=breadth_first timeouts=1 operations=1" },
-    { "no_fencing", "strategy=breadth_first timeouts=1 operations=1 ack=async fencing=lease" },
-    { "token_ignored_after_failover", "strategy=breadth_first timeouts=1 operations=2 read_routing=token" },
-    { NULL, NULL },
-};
-
 const dlab_model dlab_replication_leader_follower_store = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
@@ -504,7 +496,7 @@ const dlab_model dlab_replication_leader_follower_store = {
     .steps = steps,
     .target = target,
     .small = "timeouts=1 operations=1 in_flight=6 followers=2 keys=1 ack=majority fencing=off reads=0",
-    .recipes = recipes,
+    .recipes = dlab_leader_follower_store_recipes,
     .adapter = &dlab_leader_follower_store_adapter,
     .course = "lag.applied lag.lag",
     .results_version = 3,

@@ -72,3 +72,11 @@ void dlab_leader_follower_store_search_target_open(dlab_leader_follower_store_se
          i++)
         search->requests[search->target.request_count++] = read_at_request(application, i);
 }
+
+const dlab_recipe dlab_leader_follower_store_recipes[] = {
+    { "promote_laggard", "strategy=breadth_first timeouts=1 operations=1" },
+    { "ack_before_ship", "strategy=breadth_first timeouts=1 operations=1" },
+    { "no_fencing", "strategy=breadth_first timeouts=1 operations=1 ack=async fencing=lease" },
+    { "token_ignored_after_failover", "strategy=breadth_first timeouts=1 operations=2 read_routing=token" },
+    { NULL, NULL },
+};

@@ -460,13 +460,6 @@ static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab
     return DLAB_OK;
 }
 
-static const dlab_recipe recipes[] = {
-    { "failover_without_fencing", "strategy=breadth_first operations=1 timeouts=1 in_flight=3 tick=5s" },
-    { "failback_before_catch_up", "strategy=breadth_first operations=1 timeouts=2 in_flight=3 tick=5s" },
-    { "half_is_a_majority", "strategy=breadth_first operations=1 timeouts=0 in_flight=3 pattern=quorum" },
-    { NULL, NULL },
-};
-
 static const dlab_when varying[] = {
     DLAB_WHEN("conflicts", "pattern = active_active"),
     DLAB_WHEN("failed_failovers", HAS_HOMES " and failover_success < 1"),
@@ -516,7 +509,7 @@ const dlab_model dlab_replication_multi_region = {
     .small =
         "regions=2 clients=1 keys=1 timeouts=0 operations=1 async_lag=0 failover_success=1 ttl_ignored=0 "
         "headroom=None failback_delay=0 client_pace=0.1 detect=5",
-    .recipes = recipes,
+    .recipes = dlab_multi_region_recipes,
     .course = "timeline.success_ratio timeline.latency_p99",
     .shared_words = DLAB_SHARED_WORDS(DLAB_ALIAS("timeout", "op_timeout"), DLAB_READ_FRACTION_ALIAS,
                                       DLAB_OTHER_MEANING("delay")),

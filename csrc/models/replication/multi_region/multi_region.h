@@ -291,4 +291,7 @@ typedef struct dlab_multi_region_search_target {
 void dlab_multi_region_search_target_open(dlab_multi_region_search_target *search,
                                           const dlab_multi_region *like);
 
+/* How a search finds each planted bug. */
+extern const dlab_recipe dlab_multi_region_recipes[];
+
 #endif

@@ -51,3 +51,10 @@ void dlab_multi_region_search_target_open(dlab_multi_region_search_target *searc
                 search->requests[search->target.request_count++] = client_request(
                     store->first_client + client, kind, dlab_multi_region_place_of(store, client));
 }
+
+const dlab_recipe dlab_multi_region_recipes[] = {
+    { "failover_without_fencing", "strategy=breadth_first operations=1 timeouts=1 in_flight=3 tick=5s" },
+    { "failback_before_catch_up", "strategy=breadth_first operations=1 timeouts=2 in_flight=3 tick=5s" },
+    { "half_is_a_majority", "strategy=breadth_first operations=1 timeouts=0 in_flight=3 pattern=quorum" },
+    { NULL, NULL },
+};

@@ -333,6 +333,7 @@ const dlab_model dlab_services_load_balancer = {
     DLAB_THEORY,
     .course = "load.offered|goodput load.latency_p99 load.serving|healthy "
               "dependency_down@dependency_fails_at+dependency_outage",
+    .results_version = 1,
     .shared_words = DLAB_SHARED_WORDS(
         DLAB_STORED_WORD("arrival_rate", "offered_load", "arrival_rate * mean service / (servers * workers)",
                          .compute = find_offered_load),

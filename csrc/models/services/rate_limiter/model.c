@@ -259,6 +259,7 @@ const dlab_model dlab_services_rate_limiter = {
     .time_scales = dlab_rate_limiter_time_scales,
     .steps = steps,
     .course = "load.offered|admitted",
+    .results_version = 1,
     .shared_words = DLAB_SHARED_WORDS(DLAB_RESULT_ALIAS("throughput", "admitted")),
     .load = { .rates = "arrival_rate" },
 };
