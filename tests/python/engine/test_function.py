@@ -218,6 +218,12 @@ def test_a_plot_over_time_names_the_parameter_time():
         dl.sweep(lambda time=1.0: time, time=[1, 2]).plot(x="time")
 
 
+def test_runs_that_all_miss_a_rare_draw_are_not_exact():
+    sweep = dl.sweep(lambda random: {"x": 5 + 100 * (random.random() < 0.01)}, reps=5)
+    low, high = np.ravel(sweep.ci("x"))
+    assert sweep.mean("x") == 5 and low <= 5 + 100 * 0.01 <= high
+
+
 def test_a_table_tells_where_no_random_number_reaches_the_results():
     def model(rng, n=1):
         return {"x": (np.random.default_rng(1) if n == 2 else rng).random(), "cost": n / 4}

@@ -226,3 +226,18 @@ def test_a_large_sweep_examines_every_point() -> None:
     (sentence,) = omitted.remarks(swept, ["latency_mean"])
     assert sentence.startswith(f"Up to {omitted.percent(swept['loss'].max())} of the jobs")
     assert swept[["latency_mean"]]["failed_share"].tolist() == swept["loss"].tolist()
+
+
+@pytest.mark.parametrize(
+    ("model", "axis", "column"),
+    [
+        ("transactions.saga", {"step_failure": [0, 0.5], "sagas": 200}, "latency_mean"),
+        ("batch.dag", {"error_probability": [0, 0.5]}, "makespan_mean"),
+        ("messaging.queue", {"queue": [None, 1], "arrival_rate": 50, "duration": 10}, "wait_p99"),
+    ],
+)
+def test_work_that_ends_early_because_it_fails_is_not_faster(model, axis, column):
+    sweep = dl.sweep(model, **axis, reps=5)
+    answered = sweep.mean(column)
+    assert answered[1] < answered[0]
+    assert sweep.compare(next(iter(axis))).difference(column)["mean"].item() == float("inf")

@@ -217,7 +217,11 @@ const dlab_model dlab_batch_dag = {
     .upsets = DLAB_WHENS(DLAB_WHEN("crashes", "crash_rate")),
     .conditions = conditions,
     .omissions = DLAB_OMISSIONS(
-        { .times = "latency", .what = "tasks are given up", .counted = "the items that leave a last stage" }),
+        { .times = "latency", .what = "tasks are given up", .counted = "the items that leave a last stage" },
+        { .times = "makespan",
+          .share = "failed_jobs",
+          .what = "jobs fail",
+          .counted = "the work that was done" }),
     .failures = "violations wrong_keys lost duplicates failed_jobs 1-success_ratio",
     .title = "Batch jobs: work queues, stages and stragglers",
     .doc =

@@ -80,6 +80,13 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
     dlab_tier_warn(&((const params *)params_)->tier, to);
 }
 
+/* An entry's cycle of miss, fetch and use takes at least a fetch. */
+static dlab_time_scales time_scales(const void *params_, const dlab_pool *pool)
+{
+    const dlab_tier_params *p = &((const params *)params_)->tier;
+    return (dlab_time_scales){ .cycle = dlab_distribution_mean(&p->recompute, pool) };
+}
+
 static double steps(const void *params_, const dlab_pool *pool)
 {
     const dlab_tier_params *p = &((const params *)params_)->tier;
@@ -213,6 +220,7 @@ const dlab_model dlab_caching_tier = {
     .warn_all = warn,
     .fault_times = DLAB_FAULT_TIMES({ .time = "purge_at" },
                                     { .time = "change_at", .when = "change_at > 0", .is_lasting = true }),
+    .time_scales = time_scales,
     .steps = steps,
     .target = target,
     .small = "operations=3 timeouts=2",

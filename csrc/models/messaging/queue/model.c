@@ -167,7 +167,7 @@ const dlab_model dlab_messaging_queue = {
     .transients = DLAB_WHENS(DLAB_WHEN("*", "initial_messages or " DLAB_LOAD_IS_UNSTEADY " or stuck_time or "
                                             "dependency_outage or broker_crash_at or redrive_at")),
     .guarantees = guarantees,
-    .omissions = DLAB_OMISSIONS({ .times = "latency",
+    .omissions = DLAB_OMISSIONS({ .times = "latency wait urgent_wait",
                                   .share = "never",
                                   .what = "messages have not taken effect",
                                   .counted = "the others" },

@@ -194,10 +194,7 @@ const dlab_model dlab_transactions_saga = {
     /* Sagas that wait for nothing are independent; the short ones only end first. */
     .transients = DLAB_WHENS(DLAB_WHEN("*", "not workers and not keys")),
     .omissions = DLAB_OMISSIONS(
-        { .times = "latency",
-          .share = "stuck_fraction",
-          .what = "sagas are stuck",
-          .counted = "those that end" },
+        { .times = "latency", .what = "sagas do not complete", .counted = "those that end" },
         { .times = "completion_time", .what = "sagas do not complete", .counted = "the others" }),
     .failures = "violations torn imbalance stuck_sagas unfinished aborted_reads uninformed_fraction",
     .title = "Sagas and asynchronous workflows",
