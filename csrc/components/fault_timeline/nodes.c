@@ -2,7 +2,7 @@
 #include "components/fault_timeline/internal.h"
 #include "engine/base/assertion.h"
 #include "engine/containers/bisect.h"
-#include "engine/sim/faults_patience.h"
+#include "engine/sim/patience.h"
 
 /* Compute the timeline up to and including this time, and note that a reader has reached it. */
 static void extend_through(dlab_fault_timeline *timeline, int64_t time)
@@ -67,7 +67,7 @@ int64_t dlab_timeline_next_crash(dlab_fault_timeline *timeline, uint32_t node, i
 
 int64_t dlab_timeline_give_up_at(const dlab_fault_timeline *timeline, int64_t since)
 {
-    return timeline != NULL ? dlab_faults_give_up_at(&timeline->faults, since, 0) : INT64_MAX;
+    return timeline != NULL ? dlab_faults_give_up_at(&timeline->faults, since) : INT64_MAX;
 }
 
 /* How long work waits for a node that is stopped at this time. Only recurring faults need a limit, because

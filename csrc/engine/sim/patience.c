@@ -51,12 +51,33 @@ bool dlab_faults_continues(const dlab_faults *faults, size_t k)
     return k >= faults->count || faults->rows[faults->processes[k].row].kind == DLAB_FAULT_REPAIR;
 }
 
+static bool stops_for_good(const dlab_fault_row *row)
+{
+    return (row->kind == DLAB_FAULT_CRASH || row->kind == DLAB_FAULT_PAUSE) && row->duration.kind < 0;
+}
+
 bool dlab_faults_stop_for_good(dlab_ref plan, const dlab_pool *pool)
 {
-    for (uint32_t k = 0; k < plan.count; k++) {
-        const dlab_fault_row *row = (const dlab_fault_row *)pool->tables[plan.table].rows + plan.first + k;
-        if ((row->kind == DLAB_FAULT_CRASH || row->kind == DLAB_FAULT_PAUSE) && row->duration.kind < 0)
+    for (uint32_t k = 0; k < plan.count; k++)
+        if (stops_for_good((const dlab_fault_row *)pool->tables[plan.table].rows + plan.first + k))
             return true;
-    }
     return false;
+}
+
+int64_t dlab_faults_give_up_at(const dlab_faults *faults, int64_t since_ns)
+{
+    bool has_endless_stop = false;
+    for (size_t k = 0; k < faults->row_count; k++) has_endless_stop |= stops_for_good(&faults->rows[k]);
+    if (!has_endless_stop) return INT64_MAX;
+
+    double longest_wait = 0, last_change = 0;
+    for (const dlab_fault_row *row = faults->rows; row < faults->rows + faults->row_count; row++) {
+        const double length = dlab_long_draw(&row->duration, faults->host.ctx->pool);
+        if (row->rate > 0) longest_wait = fmax(longest_wait, length);
+        else last_change = fmax(last_change, row->time + length);
+    }
+    dlab_following following = dlab_following_begin((dlab_following_terms){
+        .arrivals_end_ns = since_ns, .faults_end_ns = dlab_ns(last_change), .longest_wait = longest_wait });
+    while (dlab_following_extend(&following, 1, 0)) continue;
+    return following.until_ns;
 }

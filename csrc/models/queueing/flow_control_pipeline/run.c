@@ -6,8 +6,8 @@
 #include <math.h>
 
 #include "engine/base/counts.h"
-#include "engine/sim/faults_patience.h"
 #include "engine/sim/open_workload.h"
+#include "engine/sim/patience.h"
 #include "models/queueing/flow_control_pipeline/internal.h"
 
 /* Apply the beginning or end of a fault to its station. */
@@ -155,7 +155,7 @@ static void run_events(flow *pipeline)
             gives_up_at = -1;
         } else {
             if (gives_up_at < 0)
-                gives_up_at = dlab_faults_give_up_at(&pipeline->faults, pipeline->scheduler.now, 0);
+                gives_up_at = dlab_faults_give_up_at(&pipeline->faults, pipeline->scheduler.now);
             if (dlab_peek_inline(&pipeline->scheduler) > gives_up_at) {
                 pipeline->unsent = pipeline->settings->jobs - pipeline->skip - pipeline->measured;
                 return;
