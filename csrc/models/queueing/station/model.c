@@ -86,6 +86,17 @@ static bool is_bounded(const dlab_station *s)
     return s->capacity > 0 || sheds || dlab_policy_is_own(s->shed) || s->workload.load == DLAB_LOAD_CLOSED;
 }
 
+/* Can an overload leave so many jobs behind that serving them takes over a tenth of the run's length? */
+static bool leaves_backlog(const dlab_station_setup *setup, double load)
+{
+    dlab_station station = setup->station;
+    const double servers = (double)station.servers;
+    if (!(load > servers)) return false;
+    const double served = (double)setup->jobs * servers / load;
+    if ((double)(station.capacity - station.servers) > served / 10) station.capacity = 0;
+    return !is_bounded(&station);
+}
+
 static bool has_steady_open_load(const dlab_workload *workload)
 {
     return workload->load == DLAB_LOAD_OPEN && dlab_workload_is_steady(workload);
@@ -142,7 +153,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     }
     double service;
     const double load = dlab_station_load(&p->station, ctx->pool, &service);
-    setup.cuts_stays = p->faults.count > 0 || (!is_bounded(&p->station) && load > (double)p->station.servers);
+    setup.cuts_stays = p->faults.count > 0 || leaves_backlog(&setup, load);
     dlab_measure measure;
     dlab_measure_open(&measure, &setup);
     if (dlab_recording(ctx) && !is_bounded(&p->station) && ctx->load == NULL)

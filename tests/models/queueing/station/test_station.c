@@ -144,16 +144,41 @@ static void check_close(double got, double expected)
     if (!(fabs(got - expected) <= 1e-11 * fabs(expected))) fail_msg("%.17g is not %.17g", got, expected);
 }
 
-static void check_metrics(const witness *w, const outcome *o, int servers, double deadline)
+/* The seconds from `begin` to `end` that lie between the last arrivals of the warm-up and of the run. */
+static double within_window(const witness *w, int64_t begin, int64_t end)
+{
+    if (begin < w->arrival[WARMUP - 1]) begin = w->arrival[WARMUP - 1];
+    if (end > w->arrival[JOBS - 1]) end = w->arrival[JOBS - 1];
+    return end > begin ? (double)(end - begin) * 1e-9 : 0;
+}
+
+/* Under overload, what happens after the last arrival is no part of the rates and the mean numbers. */
+static void check_window(const witness *w, const outcome *o, double deadline)
+{
+    const double window = within_window(w, 0, INT64_MAX);
+    double waits = 0, stays = 0;
+    int left = 0, in_time = 0;
+    for (int i = 0; i < JOBS; i++) {
+        waits += within_window(w, w->arrival[i], w->start[i]);
+        stays += within_window(w, w->arrival[i], w->departure[i]);
+        if (w->departure[i] <= w->arrival[WARMUP - 1] || w->departure[i] > w->arrival[JOBS - 1]) continue;
+        left++;
+        in_time += (double)(w->departure[i] - w->arrival[i]) * 1e-9 <= deadline;
+    }
+    check_close(value(o, "throughput"), left / window);
+    check_close(value(o, "goodput"), in_time / window);
+    check_close(value(o, "queue_length_mean"), waits / window);
+    check_close(value(o, "in_system_mean"), stays / window);
+}
+
+static void check_metrics(const witness *w, const outcome *o, int servers, double deadline, bool piles_up)
 {
     const int64_t from = w->arrival[WARMUP - 1], until = w->arrival[JOBS - 1];
     double waits = 0, sojourns = 0, busy = 0, first = -1, last = 0;
     int served = 0, waited = 0, in_time = 0;
     for (int i = 0; i < JOBS; i++) {
         if (w->start[i] < 0) continue;
-        const int64_t begin = w->start[i] > from ? w->start[i] : from;
-        const int64_t end = w->departure[i] < until ? w->departure[i] : until;
-        if (end > begin) busy += (double)(end - begin) * 1e-9;
+        busy += within_window(w, w->start[i], w->departure[i]);
         if (i < WARMUP) continue;
         last = (double)w->departure[i] * 1e-9;
         if (served++ == 0) first = last;
@@ -168,10 +193,14 @@ static void check_metrics(const witness *w, const outcome *o, int servers, doubl
     check_close(value(o, "wait_probability"), (double)waited / served);
     check_close(value(o, "loss"), (double)(JOBS - WARMUP - served) / (JOBS - WARMUP));
     check_close(value(o, "success_ratio"), (double)in_time / (JOBS - WARMUP));
-    check_close(value(o, "throughput"), throughput);
-    check_close(value(o, "goodput"), throughput * in_time / served);
     check_close(value(o, "utilisation"), busy / ((double)(until - from) * 1e-9) / servers);
     check_close(value(o, "offered"), (JOBS - WARMUP) / ((double)(until - from) * 1e-9));
+    if (piles_up) {
+        check_window(w, o, deadline);
+        return;
+    }
+    check_close(value(o, "throughput"), throughput);
+    check_close(value(o, "goodput"), throughput * in_time / served);
     check_close(value(o, "queue_length_mean"), waits / ((double)(until - from) * 1e-9));
     check_close(value(o, "in_system_mean"), sojourns / ((double)(until - from) * 1e-9));
 }
@@ -181,11 +210,13 @@ static void the_recursion_agrees_with_a_naive_simulation(void **state)
     static const struct {
         const char *gaps, *works, *rate, *servers, *capacity;
         double deadline;
+        bool piles_up;
     } cases[] = {
         { "exponential(1)", "exponential(10ms)", "95", "1", "none", INFINITY },
         { "exponential(1)", "exponential(10ms)", "95", "1", "5", 0.03 },
         { "exponential(1)", "exponential(10ms)", "300", "1", "1", INFINITY },
-        { "constant(1)", "lognormal(median=5ms, sigma=1.5)", "400", "4", "none", 0.02 },
+        { "constant(1)", "lognormal(median=5ms, sigma=1.5)", "400", "4", "none", 0.02, true },
+        { "exponential(1)", "exponential(10ms)", "200", "1", "1000", 2, true },
         { "gamma(mean=1, scv=4)", "constant(10ms)", "290", "3", "3", INFINITY },
         { "exponential(1)", "hyperexponential(mean=10ms, scv=9)", "900", "8", "20", 0.05 },
         { "uniform(low=0, high=2)", "pareto(alpha=1.5, low=1ms)", "250", "2", "50", 0.01 },
@@ -211,7 +242,7 @@ static void the_recursion_agrees_with_a_naive_simulation(void **state)
         if (told.err.code) fail_msg("%s", told.err.text);
         check_jobs(w, &told);
         check_series(w, &told);
-        check_metrics(w, &told, servers, cases[i].deadline);
+        check_metrics(w, &told, servers, cases[i].deadline, cases[i].piles_up);
         int n;
         double *a = all_columns(&told, &n), *b = all_columns(&quiet, &n);
         assert_memory_equal(a, b, (size_t)n * sizeof *a); /* the same without tables */
