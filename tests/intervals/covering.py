@@ -120,8 +120,7 @@ def of_differences(case: str, base: dl.Sweep, other: dl.Sweep, draws: int, seed:
     found = []
     for name in base.model.columns.names:
         if kind_of(base, name) or kind_of(other, name):
-            before, after = whole.means(name)
-            truth = float((after - before).item())
+            truth = float(whole.difference(name)["mean"].item())  # failed requests count as infinitely slow
             if np.isfinite(truth) and not np.array_equal(whole._a[name], whole._b[name][0], equal_nan=True):
                 found.append(judged(case, name, "difference", parts.difference(name), truth))
     return found

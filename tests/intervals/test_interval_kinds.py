@@ -49,7 +49,6 @@ def test_a_quantile_of_single_values_gets_their_order_statistics(jobs):
     assert jobs.ci("makespan_p99")[1] == math.inf and jobs.ci("makespan_p99")[0] < jobs["makespan_p99"]
 
 
-@pytest.mark.may_warn("event: still open when a run ended")
 def test_no_hit_is_a_bound_and_a_few_hits_are_skewed():
     population = dl.sweep("messaging.partitioned_log", faults=RARE_CRASH, reps=10, **CALL)
     assert not population.array["loss_ratio"].any()

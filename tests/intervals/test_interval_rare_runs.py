@@ -11,15 +11,16 @@ CALL = {"threads": 1, "progress": False}
 
 
 @pytest.mark.parametrize(
-    "model, columns",
+    "model, plan, columns",
     [
-        ("consensus.leader_election", ["churn", "downtime_p99"]),  # most runs agree
-        ("transactions.saga", ["latency_p999"]),  # a few runs make the tail
-        ("replication.leaderless_quorum_kv", ["read_latency_p999"]),  # the tail lies in one bucket
+        # Most runs agree. The others are off by that value at most, because a crashed leader stays down.
+        ("consensus.leader_election", "kind=crash, target=random, rate=0.005", ["churn", "downtime_p99"]),
+        ("transactions.saga", None, ["latency_p999"]),  # a few runs make the tail
+        ("replication.leaderless_quorum_kv", None, ["read_latency_p999"]),  # the tail lies in one bucket
     ],
 )
-def test_columns_that_rare_crashes_decide_are_covered(model, columns):
-    population = covering.quietly(model, reps=200, seed=1, faults=covering.crashes(model))
+def test_columns_that_rare_crashes_decide_are_covered(model, plan, columns):
+    population = covering.quietly(model, reps=200, seed=1, faults=plan or covering.crashes(model))
     sweeps = covering.drawn(population, np.random.default_rng(1).integers(0, 200, (100, covering.REPS)))
     for name in columns:
         assert covering.judged(model, name, "", sweeps.stats(name), population[name]).coverage >= 0.9, name
