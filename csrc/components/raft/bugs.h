@@ -32,7 +32,8 @@
       "Appends and heartbeats of a deposed leader are accepted.", "no committed entry is removed",           \
       "nodes=3 pipeline=1 election_timeout=.02 election_spread=.005 heartbeat_interval=.004 pre_vote=false " \
       "delay=exponential(1ms) loss=.1 fsync=0 client_pace=1000 clients=5 pause_rate=5 "                      \
-      "pause=exponential(150ms) partition_rate=2 duration=3 heal_time=0 reps=40")                            \
+      "pause=exponential(150ms) partition_rate=2 batch_while_busy=false commit_notice=at_once duration=3 "   \
+      "heal_time=0 reps=40")                                                                                 \
     X(TRUNCATE_ALWAYS, "truncate_on_delayed_append",                                                         \
       "Any append cuts the log behind its previous entry, also one that is late and agrees.",                \
       "applied <= commit <= last",                                                                           \
