@@ -149,7 +149,7 @@ def test_cassandra_needs_a_coordinator():
         dl.run(LEADERLESS, driver="cassandra", coordinator="client")
 
 
-@pytest.mark.may_warn("event")
+@pytest.mark.may_warn("event", "unsettled")
 def test_resending_on_silence_spares_a_busy_store_alone():
     """Fifty clients keep a queue that takes longer than retry_timeout."""
     busy = {
