@@ -14,7 +14,7 @@
 #include <distlab/warning.h>
 
 /* The version of the structs that a model shares with the library, and the oldest that it accepts. */
-enum { DLAB_ABI = 18, DLAB_ABI_OLDEST = 18 };
+enum { DLAB_ABI = 19, DLAB_ABI_OLDEST = 19 };
 
 /* Where the value of a design's parameter comes from, once its host has completed it. */
 typedef enum dlab_origin {
