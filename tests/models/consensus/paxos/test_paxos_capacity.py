@@ -6,7 +6,6 @@ import pytest
 
 import distlab as dl
 
-pytestmark = pytest.mark.may_warn("event: still open when a run ended")
 PAXOS = "consensus.paxos"
 DELAY = 0.01
 

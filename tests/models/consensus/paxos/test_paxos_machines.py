@@ -7,7 +7,7 @@ import pytest
 
 import distlab as dl
 
-pytestmark = pytest.mark.may_warn("event: still open when a run ended", "unused: keys")
+pytestmark = pytest.mark.may_warn("unused: keys")
 PAXOS = "consensus.paxos"
 MULTI: dict[str, Any] = {"protocol": "multi", "duration": 2, "warmup": 0, "heal_time": 0, "seed": 1}
 HEADER = 64

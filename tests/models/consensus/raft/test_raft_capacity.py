@@ -10,7 +10,7 @@ import distlab as dl
 
 pytestmark = [
     pytest.mark.former_defaults,
-    pytest.mark.may_warn("event: still open when a run ended", "left_out", "warmup"),
+    pytest.mark.may_warn("left_out", "warmup"),
 ]
 RAFT = "consensus.raft"
 QUICK = {"nodes": 3, "heal_time": 0, "check_history": False}

@@ -7,7 +7,6 @@ import pytest
 
 import distlab as dl
 
-pytestmark = pytest.mark.may_warn("event: still open when a run ended")
 RAFT = "consensus.raft"
 TRIP = 0.1  # s, there and back between two servers
 FAR = {

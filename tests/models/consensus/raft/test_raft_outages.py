@@ -12,7 +12,6 @@ pytestmark = [
     pytest.mark.former_defaults,
     pytest.mark.may_warn(
         "event: ends before the leader is replaced",
-        "event: still open when a run ended",
         "guarantee",
         "unsettled",
     ),

@@ -91,7 +91,6 @@ def test_a_dead_follower_leaves_the_card_to_the_other():
     assert one.throughput == pytest.approx(2 * both.throughput, rel=0.05)
 
 
-@pytest.mark.may_warn("event: still open")
 @pytest.mark.parametrize("read_mode", ["read_index", "lease"])
 @pytest.mark.parametrize("endpoint", ["leader", "any"])
 @pytest.mark.parametrize(

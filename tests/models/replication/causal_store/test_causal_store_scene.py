@@ -1,12 +1,10 @@
 """The scene of the causal store against the run's trace, and the past of that trace."""
 
 import numpy as np
-import pytest
 
 import distlab as dl
 from staging import Staged, example, variations
 
-pytestmark = pytest.mark.may_warn("event: when a run ended")
 NAME = "replication.causal_store"
 BUSY = {"arrival_rate": 6, "replies": 1, "delay": "exponential(200ms)", "think_time": "10ms", "keys": 1000}
 

@@ -10,7 +10,6 @@ import pytest
 
 import distlab as dl
 
-pytestmark = pytest.mark.may_warn("event: when a run ended")
 MODEL = "replication.causal_store"
 LARGE: dict[str, Any] = {"keys": 1_000_000, "clients": 10_000, "arrival_rate": 5000, "seed": 1}
 INVOKE, OK, READ, WRITE = 0, 1, 0, 1

@@ -11,7 +11,7 @@ import pytest
 
 import distlab as dl
 
-pytestmark = pytest.mark.may_warn("event: when a run ended", "warmup")
+pytestmark = pytest.mark.may_warn("warmup")
 MODEL = "replication.causal_store"
 GUARANTEES = ("read_your_writes", "monotonic_reads", "monotonic_writes", "writes_follow_reads", "causal")
 STORM: dict[str, Any] = {

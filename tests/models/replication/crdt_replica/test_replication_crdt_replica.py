@@ -95,7 +95,6 @@ def test_a_clock_that_is_behind_loses_writes_unless_it_looks_at_the_old_value() 
     assert right < 10 and wrong > 3 * right + 10 and hybrid < 0.3 * wrong
 
 
-@pytest.mark.may_warn("event: when a run ended")
 def test_a_stock_is_oversold_unless_replicas_share_rights() -> None:
     sale: dict[str, Any] = {"stock": 90, "remove_fraction": 1, "ops": 1000, "reps": 10, "seed": 8}
     alone = dl.sweep(MODEL, type=["pn_counter", "bounded_counter"], propagation_interval=1000, **sale)

@@ -4,7 +4,6 @@ import pytest
 
 import distlab as dl
 
-pytestmark = pytest.mark.may_warn("event: still open when a run ended")
 MODEL = "replication.leader_follower_store"
 PAIR = {"followers": 1, "ack": "any", "failover": "none", "write_rate": 20, "reads": 0, "op_timeout": 30}
 PAIR |= {"warmup": 0, "duration": 20, "reconnect_interval": 5, "seed": 1}

@@ -43,7 +43,7 @@ def test_a_quorum_read_asks_the_nearest_peer():
     assert result.read_latency_mean == pytest.approx(0.020 + 0.200 / 3, rel=0.03)
 
 
-@pytest.mark.may_warn("unsettled", "event: still open when a run ended")
+@pytest.mark.may_warn("unsettled")
 @pytest.mark.parametrize("fsync", [0, "1ms"])
 def test_a_killed_process_keeps_what_a_power_cut_loses(fsync):
     def lost(disk):

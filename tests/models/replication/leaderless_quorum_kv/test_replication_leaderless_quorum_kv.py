@@ -12,7 +12,6 @@ import pytest
 
 import distlab as dl
 
-pytestmark = pytest.mark.may_warn("event: still open when a run ended")
 MODEL = "replication.leaderless_quorum_kv"
 NO = 1  # verdict
 TAIL = "lognormal(median=1ms, p99=50ms)"

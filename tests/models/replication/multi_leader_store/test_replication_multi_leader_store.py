@@ -11,7 +11,7 @@ import pytest
 
 import distlab as dl
 
-pytestmark = pytest.mark.may_warn("event: when a run ended", "unreached", "unsettled")
+pytestmark = pytest.mark.may_warn("unreached", "unsettled")
 MODEL = "replication.multi_leader_store"
 YES, NO = 0, 1  # verdicts
 APART: dict[str, Any] = {
