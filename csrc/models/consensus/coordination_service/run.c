@@ -181,6 +181,19 @@ static void end_wait(dlab_coordination_service_driver *driver, int64_t now, uint
     driver->waits[client] = false;
 }
 
+/* A client gets its turn after the measurement. If its recipe has no queue, it begins no further round,
+ * because it could go on winning against a waiting client without end. */
+static void follow_hold(dlab_coordination_service_driver *driver, dlab_world *world, uint32_t node)
+{
+    const dlab_coordination_service *service = driver->config;
+    const uint32_t client = node - service->raft.servers;
+    if (driver->waits[client]) end_wait(driver, dlab_world_now(world), client);
+    if (service->params.recipe < DLAB_COORDINATION_SERVICE_RECIPE_CAS) return;
+    char *state = dlab_world_state(world, node);
+    dlab_coordination_service_client *winner = (void *)(state + service->client_offset);
+    winner->phase = DLAB_COORDINATION_SERVICE_DONE;
+}
+
 static void count_hold(dlab_coordination_service_driver *driver, int64_t now, uint32_t client)
 {
     driver->metrics->acquired++;
@@ -265,8 +278,7 @@ int dlab_coordination_service_driver_output(void *arg, dlab_world *world, uint32
     if (note == DLAB_COORDINATION_SERVICE_NOTE_SOCKET)
         return accept_socket(driver, world, node, socket_server(&output->message));
     if (driver->is_over) {
-        if (note == DLAB_COORDINATION_SERVICE_NOTE_HOLDS && driver->waits[client])
-            end_wait(driver, now, client);
+        if (note == DLAB_COORDINATION_SERVICE_NOTE_HOLDS) follow_hold(driver, world, node);
         return DLAB_OK;
     }
     if (output->kind == DLAB_APPLY && output->message.kind == DLAB_COORDINATION_SERVICE_LEARNS)

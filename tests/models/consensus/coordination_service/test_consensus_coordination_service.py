@@ -378,3 +378,11 @@ def test_the_series_adds_up_to_the_metrics() -> None:
     assert 10 * series["notification_rate"].mean() == pytest.approx(run.notifications)
     assert 10 * series["message_rate"].mean() == pytest.approx(run.messages)
     assert 10 * series["holders"].mean() == pytest.approx(0.1 * run.acquired, abs=0.1)
+
+
+@pytest.mark.may_warn("setting: before all clients have had their rounds")
+def test_a_client_that_always_loses_its_race_wins_when_the_others_stop():
+    race = {"recipe": "cas", "clients": 20, "rounds": 10**5, "hold": 0, "interval": 1e-3}
+    run = dl.run(MODEL, **race, delay="10us", fsync="10us", warmup=3, duration=3.05)
+    assert run.unanswered == 0
+    assert run.acquire_latency_max < 0.1  # the measured 50 ms, and at most 20 more rounds
