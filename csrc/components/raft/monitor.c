@@ -119,7 +119,7 @@ int dlab_raft_monitor_output(void *arg, dlab_world *w, uint32_t node, const dlab
         dlab_raft_versions_invoke(&x->versions, client, s);
     } else if (o->message.kind == DLAB_RAFT_NOTE_ANSWERED) {
         const bool stale = dlab_raft_versions_answer(&x->versions, client, s);
-        const bool measured = !x->over && dlab_world_now(w) >= x->from;
+        const bool measured = dlab_client_watch_measures(x->watch, x->watch->invoked[client]);
         x->m->stale_reads += stale && measured;
         if (stale && dlab_recording(x->ctx)) show_stale_read(x->ctx->scene, dlab_world_now(w), node);
         if (s->kind == DLAB_CLIENT_CAS && measured) dlab_ratio_add(&x->m->cas_failures, s->failed != 0, 1);

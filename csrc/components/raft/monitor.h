@@ -2,6 +2,7 @@
  * commits, log repair, stale reads and lost writes. */
 #ifndef DISTLAB_RAFT_MONITOR_H
 #define DISTLAB_RAFT_MONITOR_H
+#include <distlab/client_watch.h>
 #include <distlab/world.h>
 
 #include "components/raft/outage.h"
@@ -21,6 +22,8 @@ extern const dlab_field dlab_raft_metric_fields[];
 typedef struct dlab_raft_monitor {
     const dlab_raft *raft;
     dlab_ctx *ctx;
+    const dlab_client_watch *watch; /* knows when each open request was due */
+
     int64_t from;           /* measure from this time on: ns */
     uint32_t *acknowledged; /* by client: sequence number of its last answered write or cas */
     dlab_raft_versions versions;

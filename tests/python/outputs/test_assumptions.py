@@ -221,9 +221,7 @@ def test_each_named_default_has_an_effect(model):
     run = model()
     for name in assumptions.find_assumed(run):
         trials = itertools.product(range(1, 21), _list_other_values(run, name))
-        # These act only when a server fails.
-        tried = functools.partial(model, crash_rate=1) if name in ("driver", "election_spread") else model
-        assert any(_changes_metrics(tried, seed, name, value) for seed, value in trials), name
+        assert any(_changes_metrics(model, seed, name, value) for seed, value in trials), name
 
 
 def _list_other_values(run, name):
@@ -259,8 +257,15 @@ def test_a_mechanism_that_the_user_switches_on_names_its_settings():
 
 
 def test_a_descriptor_can_mark_a_default_of_any_name():
-    assert "election_spread" in assumed(dl.run("consensus.raft", election_timeout="1s", duration=4))
+    crashed = dl.run("consensus.raft", election_timeout="1s", leader_crash=1, duration=5)
+    assert "election_spread" in assumed(crashed)
     assert "workers" in assumed(dl.run("services.load_balancer", arrival_rate=100))
+
+
+def test_defaults_that_only_a_failure_needs_are_named_only_then():
+    only_then = {"driver", "election_spread"}
+    assert not only_then & set(assumed(dl.run("consensus.raft", duration=2)))
+    assert only_then <= set(assumed(dl.run("consensus.raft", duration=3, leader_crash=1)))
 
 
 def test_the_other_delays_of_a_quorum_are_named():

@@ -111,12 +111,15 @@ static const dlab_field param_fields[] = {
 #define CONTESTED                                                                                          \
     "result.campaigns > 1 or result.stuck or processing or node_bandwidth or fsync_bytes or keep = trace " \
     "or " DISTURBED
+/* The metrics do not show a late reply in the warm-up. */
+#define LATE_REPLIES                                                                                \
+    "result.latency > 5ms or retry_timeout < 50ms or result.success_ratio < 1 or result.campaigns " \
+    "or changes or change_rate or corrupt or links or keep = trace or " DISTURBED
 static const dlab_when conditions[] = {
     DLAB_WHEN("reads_anywhere", "clients != 0 and read_fraction and endpoint = leader"),
-    DLAB_WHEN(
-        "driver",
-        "resend = on_silence or ((endpoint = any or reads_anywhere or not retry_timeout) and (" DISTURBED
-        "))"),
+    DLAB_WHEN("driver", "(resend = on_silence and upon (" LATE_REPLIES ")) or "
+                        "((endpoint = any or reads_anywhere or not retry_timeout) and (" DISTURBED "))"),
+    DLAB_WHEN("election_spread", "upon (result.campaigns or result.stuck or keep = trace or " DISTURBED ")"),
     DLAB_WHEN("forward", "endpoint = leader"),
     DLAB_WHEN("keys", "cas_fraction or read_mode = local or keep = trace|history or result.stale_reads or "
                       "result.violations or result.snapshots or " DISTURBED),
@@ -280,6 +283,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                          .patience = ELECTION_ROUNDS * election_round(p, ctx->pool) +
                                      transfer_time(p, &raft, ctx->pool),
                          .measured = dlab_raft_driver_measured };
+    driver->monitor.watch = &trial.watch;
     if (p->raft.read_mode == DLAB_RAFT_READ_LEASE_MODE) trial.leases.peers = (uint32_t)p->nodes;
     const dlab_trial_series series = { DLAB_RAFT_SERIES_TABLE, p->driver.sample_interval,
                                        dlab_raft_read_series };
@@ -348,7 +352,7 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
         dlab_warn_about(to, DLAB_WARNING_SETTING, "election_spread",
                         "election_spread = 0: votes can be split for good, so a cluster that is stuck counts "
                         "as no violation");
-    if (p->trial.heal_time > 0 && !timers_allow_progress(p, pool))
+    if (p->trial.heal_time > 0 && vote_time(p, pool) >= timeout)
         dlab_warn_about(to, DLAB_WARNING_SETTING, "election_timeout",
                         "election_timeout = %g s is not above the %g s that a vote takes with this delay and "
                         "fsync: a cluster that is stuck counts as no violation",

@@ -127,12 +127,14 @@ uint32_t dlab_leader_follower_store_shown_by(const dlab_leader_follower_store_dr
 /* --- Sessions */
 
 static __attribute__((noinline)) void record_read(dlab_leader_follower_store_driver *driver,
-                                                  const dlab_world *world,
+                                                  const dlab_world *world, uint32_t client,
                                                   const leader_follower_session *session)
 {
     const int64_t now = dlab_world_now(world);
+    const dlab_client_watch *watch = driver->watch;
     dlab_leader_follower_store_metrics *measured = driver->metrics;
-    if (now < driver->from || driver->over || session->failed) return;
+    if (watch->invoked == NULL || session->failed) return; /* a drill has no dlab_client_watch */
+    if (!dlab_client_watch_measures(watch, watch->invoked[client])) return;
     if (session->own != 0) dlab_ratio_add(&measured->read_your_writes, session->version < session->own, 1);
     if (session->reads_answered > 1)
         dlab_ratio_add(&measured->monotonic_reads, session->version < session->seen_before, 1);
@@ -161,7 +163,8 @@ static inline void record_note(dlab_leader_follower_store_driver *driver, const 
 {
     const leader_follower_session *session = session_of(world, node, message);
     if (message->kind == DLAB_LEADER_FOLLOWER_STORE_ANSWERED) {
-        if (session->kind == DLAB_CLIENT_READ) record_read(driver, world, session);
+        if (session->kind == DLAB_CLIENT_READ)
+            record_read(driver, world, client_of(driver, node, message), session);
         else if (driver->store->positions != NULL) /* a leader does not report a repeated write */
             driver->writes[session->value].state = LEADER_FOLLOWER_ACKNOWLEDGED;
     } else if (driver->watch->invoked == NULL) {

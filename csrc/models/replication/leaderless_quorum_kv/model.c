@@ -88,6 +88,7 @@ static const dlab_field param_fields[] = {
 #define FAILS "faults or crash_rate or partition_rate or pause_rate or loss"
 #define UNANSWERED FAILS " or corrupt or replica_timeout < 100ms or read_timeout < 100ms or result.hints"
 #define WAITS "bandwidth or node_bandwidth or processing or fsync or delay > 1ms or links or duplicate"
+#define RESENDS UNANSWERED " or " WAITS " or retry_timeout < 50ms or keep = trace"
 #define COMPARES_CLOCKS "(conflict = lww and timestamps != quorum) or delete_fraction or drop_late_writes"
 /* Hints reveal the rare long delays of a quick network, unless the store keeps none. */
 #define HIDES_DELAYS "delay varies and (hint_ttl = 0 or coordinator = client)"
@@ -100,14 +101,14 @@ static const dlab_when conditions[] = {
     DLAB_WHEN("read_from_all", "r < n or quorum_system"),
     DLAB_WHEN("write_to_all", "w < n or quorum_system"),
     DLAB_WHEN("r w", "not quorum_system"),
-    DLAB_WHEN("driver", "driver = cassandra or retry_timeout or " FAILS),
+    DLAB_WHEN("driver", "driver = cassandra or " FAILS " or (retry_timeout and upon (" RESENDS "))"),
     DLAB_WHEN("resend", "retry_timeout"),
     DLAB_WHEN("sloppy", UNANSWERED),
     DLAB_WHEN("drop_late_writes", "replica_timeout"),
     DLAB_WHEN("drop_late_writes drop_late_replies", MAY_BE_LATE),
     DLAB_WHEN("latency_tolerance hedge_quantile", "r < n or quorum_system"),
     DLAB_WHEN("storage handoff", UNANSWERED " or " WAITS " or keep = trace"),
-    DLAB_WHEN("retry_timeout", UNANSWERED " or " WAITS " or retry_timeout < 50ms or keep = trace"),
+    DLAB_WHEN("retry_timeout", RESENDS),
     DLAB_WHEN("fsync_spread", "upon fsync"),
     DLAB_WHEN("hint_ttl handoff_interval", "((replica_timeout or failure_timeout) and (" UNANSWERED
                                            " or hint_ttl = 0)) or handoff = rounds or keep = trace"),

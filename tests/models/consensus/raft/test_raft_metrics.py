@@ -168,7 +168,7 @@ def test_what_belongs_to_leader_crash_is_nothing_without_it():
 
 
 def test_a_leader_that_is_to_crash_after_the_run_is_a_mistake():
-    with pytest.raises(ValueError, match="leader_crash comes too late: .* duration = 1 s"):
+    with pytest.warns(dl.DistlabWarning, match="leader_crash = 3 s is not before duration = 1 s"):
         dl.run("consensus.raft", duration=1, warmup=0, heal_time=0, leader_crash=3)
 
 
@@ -238,3 +238,17 @@ def test_the_series_adds_up_to_the_metrics():
     assert 1 - series["has_leader"].mean() == pytest.approx(run.leaderless, abs=1e-3)
     assert series["waiting"].mean() == pytest.approx(run.throughput * run.latency_mean, rel=0.01)  # Little
     assert series["nodes_up"][[0, -1]].tolist() == pytest.approx([5, 4])
+
+
+def test_outcomes_count_by_when_their_requests_were_due():
+    """A request takes 0.4 s, so many span the beginning or the end of the measured second."""
+    slow = {"client_delay": 0.2, "retry_timeout": 0.9, "op_timeout": 5, "warmup": 1, "duration": 2}
+    run = dl.run("consensus.raft", clients=20, keys=5, cas_fraction=0.5, keep="history", seed=1, **slow)
+    begun, failed = {}, []
+    for event in run.tables["history"]:
+        if event["type"] == 0:
+            begun[event["process"]] = event["time"]
+        elif event["f"] == 2 and 1 <= begun[event["process"]] <= 2:
+            failed.append(event["type"] != 1)
+    assert 0 < sum(failed) < len(failed)
+    assert run.cas_failures == pytest.approx(np.mean(failed))

@@ -194,3 +194,10 @@ def test_a_deposed_leader_lags_however_long_its_own_log_is():
     assert old["applied"][0] > old["written"][0] and since == pytest.approx(since[0])
     assert since[0] == pytest.approx(5 + 10, abs=1)  # failover_timeout after the last heartbeat
     assert run["staleness_max"] == pytest.approx(30 - since[0], abs=0.5)
+
+
+def test_a_read_counts_if_it_was_due_although_it_is_answered_after_the_run():
+    """The first reads are due after 2 s and return after 4 s. The follower gets its first write after 6 s."""
+    far = {"client_delay": 1, "delay": 5, "think_time": 0, "op_timeout": 10, "failover": "none"}
+    run = dl.run(MODEL, followers=1, read_routing="follower", write_rate=20, warmup=0, duration=3, **far)
+    assert run.read_your_writes == 1
