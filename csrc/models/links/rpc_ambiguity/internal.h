@@ -19,7 +19,7 @@ typedef struct metrics {
     dlab_ratio lost, duplicated, success_ratio, error_ratio, timeout_ratio;
     dlab_histogram attempts, latency;
     int64_t messages, set_aside, violations;
-    dlab_ratio throughput;
+    dlab_ratio throughput, unanswered;
 } metrics;
 
 typedef struct series_row {

@@ -81,6 +81,8 @@ static const dlab_field metric_fields[] = {
                "out or becomes a dead letter; key_means_once: one with a durable key is carried out once."),
     DLAB_FIELD(metrics, throughput, DLAB_MEASURED_RATE,
                .doc = "Calls that end ok per second, until the last call ends."),
+    DLAB_FIELD(metrics, unanswered, DLAB_MEASURED_SHARE, .label = "Unanswered requests",
+               .doc = "Share of calls that never end, or never begin, because the client stays paused."),
     DLAB_END,
 };
 
@@ -192,6 +194,7 @@ static const dlab_when varying[] = {
     DLAB_WHEN("duplicated", "(" REPEATS ") and (dedup != key or not dedup_durable or faults or bug != none)"),
     DLAB_WHEN("error_ratio", "crash_visible or faults"),
     DLAB_WHEN("attempts", "retries or retry = own or faults"),
+    DLAB_WHEN("unanswered", "faults"),
     DLAB_WHEN("set_aside", "medium != call"),
     DLAB_WHEN_END,
 };

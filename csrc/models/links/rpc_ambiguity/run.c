@@ -98,12 +98,8 @@ static int run_world(dlab_world *w, run_state *state)
         const int taken = dlab_world_step(w, INT64_MAX);
         if (taken < 0) return state->ctx->err.code;
         waited = w->nodes[0].status == DLAB_NODE_PAUSED ? waited + 1 : 0;
-        if (taken == 0 || (waited >= PAUSED_EVENTS_MAX && is_paused_without_end(w))) {
-            dlab_happened(state->ctx, "calls", w->nodes[0].status == DLAB_NODE_PAUSED,
-                          "the client stays paused, so only %u of %u calls ended; give the pause a duration",
-                          state->current, state->count);
+        if (taken == 0 || (waited >= PAUSED_EVENTS_MAX && is_paused_without_end(w)))
             return state->ctx->err.code;
-        }
         if (state->open && (w->nodes[0].status == DLAB_NODE_DOWN || w->nodes[0].lives != state->incarnation))
             close_call(state, w, DLAB_RPC_OUTCOME_ABANDONED, 0);
     }
@@ -141,6 +137,18 @@ static int emit_series(const run_state *state, double interval)
     return dlab_intervals_close(&series, state->calls[state->current - 1].end + 1);
 }
 
+/* Count the calls that a client which stays paused has left open, or has not begun. */
+static void count_unanswered(const run_state *state, metrics *m)
+{
+    m->unanswered = (dlab_ratio){ state->count - state->current, state->count };
+    for (const call_record *c = state->calls + state->current; c < state->calls + state->count; c++) {
+        dlab_ratio_add(&m->lost, c->executions == 0, 1);
+        dlab_ratio_add(&m->duplicated, c->executions > 1, 1);
+        dlab_histogram_record(&m->executions, c->executions);
+    }
+    m->success_ratio.den = m->error_ratio.den = m->timeout_ratio.den = state->count;
+}
+
 static int measure(const dlab_rpc *rpc, const dlab_world *w, const run_state *state, metrics *m)
 {
     const bool ok_means_executed = dlab_rpc_guarantees(rpc, DLAB_RPC_INVARIANT_OK_MEANS_EXECUTED);
@@ -164,6 +172,7 @@ static int measure(const dlab_rpc *rpc, const dlab_world *w, const run_state *st
         m->violations += ok_means_executed && ok && !executed && !c->aside;
         m->violations += key_means_once && c->executions > 1;
     }
+    count_unanswered(state, m);
     if (state->current > 0 && state->calls[state->current - 1].end > 0)
         m->throughput =
             (dlab_ratio){ m->success_ratio.num, dlab_seconds(state->calls[state->current - 1].end) };

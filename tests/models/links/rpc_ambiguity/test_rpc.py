@@ -106,10 +106,11 @@ def test_a_long_trace_still_knows_who_is_who():
 
 
 @pytest.mark.parametrize("more", ["", "; kind=isolate, node=1, rate=1, lasts=0.1"])
-def test_a_client_that_stays_paused_ends_the_run_and_says_so(more):
+def test_a_client_that_stays_paused_leaves_its_calls_unanswered(more):
     faults = "kind=pause, node=0, at=2.5" + more
-    with pytest.warns(dl.DistlabWarning, match="only 3 of 20 calls ended"):
-        dl.run(RPC, **QUIET | {"calls": 20}, timeout=0.1, faults=faults, budget={"steps": 10**7})
+    run = dl.run(RPC, **QUIET | {"calls": 20}, timeout=0.1, faults=faults, budget={"steps": 10**7})
+    assert run.unanswered == 17 / 20
+    assert run.success_ratio + run.timeout_ratio == pytest.approx(3 / 20)
 
 
 def test_a_key_expires_although_the_clock_reads_below_zero():
