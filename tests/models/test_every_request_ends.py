@@ -17,6 +17,10 @@ import distlab as dl
 Settings = dict[str, Any]
 Count = Callable[[dl.Run], float]
 
+INVOKE, OK, FAIL, INFO = range(4)  # the column `type` of a history
+CAS = 2  # in its column `f`
+FAILED_CALL = 3  # the column `outcome` of a fan-out's calls
+
 
 class Case(NamedTuple):
     """A short run without a warm-up, whose arrivals last about 4 s."""
@@ -25,9 +29,10 @@ class Case(NamedTuple):
     overload: Settings
     arrivals: Count
     table: str | None = None  # that `arrivals` reads
-    failed: Count | None = None  # from other metrics; None: the model has no count of its failures
+    failed: Count = lambda _: 0  # from other metrics, or from that table
     node: str = "each"  # that the faults strike
-    kinds: tuple[str, ...] = ("crash", "pause")
+    faults: tuple[str, ...] = ("crash", "pause", "late pause")  # those of FAULTS that the model takes
+    unanswered: str | None = "unanswered"  # the share of its requests, if the model has it
 
 
 def get_ratio(run: dl.Run, name: str) -> tuple[float, float]:
@@ -48,14 +53,49 @@ def shares(*names: str) -> Count:
     return lambda run: sum(get_ratio(run, name)[0] for name in names)
 
 
+def counts(*names: str) -> Count:
+    return lambda run: sum(run[name] for name in names)
+
+
+def count_rows(table: str) -> Count:
+    return lambda run: len(run.tables[table])
+
+
+def missed(table: str) -> Count:
+    """Count the requests that have ended without success, in a table over time."""
+    return lambda run: sum(share["den"] - share["num"] for share in run.tables[table]["success_ratio"])
+
+
+def without_unanswered(count: Count) -> Count:
+    """Correct the count of a table that lists the unanswered requests among the failed ones."""
+    return lambda run: count(run) - get_ratio(run, "unanswered")[0]
+
+
+def count_failed_fanouts(run: dl.Run) -> float:
+    calls = run.tables["calls"]
+    return len(np.unique(calls["request"][calls["outcome"] == FAILED_CALL]))
+
+
 def count_invocations(run: dl.Run) -> float:
-    """Return the operations in a history that began before the end of the arrivals."""
+    """Return the operations in a history that began by the end of the arrivals."""
     events = run.tables["history"]
-    return np.sum((events["type"] == events["type"][0]) & (events["time"] < run.params["duration"]))
+    return np.sum((events["type"] == INVOKE) & (events["time"] <= run.params["duration"]))
 
 
-def store(settings: Settings, overload: Settings) -> Case:
-    return Case({"duration": 4, "warmup": 0} | settings, overload, count_invocations, "history")
+def count_failed_operations(run: dl.Run) -> float:
+    """Return those that were refused or given up. A compare-and-set that finds another value is answered."""
+    began, failed = {}, 0
+    for time, process, kind, operation in run.tables["history"][["time", "process", "type", "f"]].tolist():
+        if kind == INVOKE:
+            began[process] = time
+        elif began.pop(process) <= run.params["duration"]:
+            failed += kind == INFO or (kind == FAIL and operation != CAS)
+    return failed
+
+
+def store(settings: Settings, overload: Settings, **more: Any) -> Case:
+    settings = {"duration": 4, "warmup": 0} | settings
+    return Case(settings, overload, count_invocations, "history", count_failed_operations, **more)
 
 
 JOBS = {"jobs": 200, "warmup_fraction": 0, "arrival_rate": 50}
@@ -78,6 +118,8 @@ CASES = {
         {"jobs": 200, "warmup_fraction": 0, "fanout": 2, "service": "30ms", "utilisation": 0.5},
         {"slow_replicas": 1, "slow_factor": 10},
         given("jobs"),
+        "calls",
+        without_unanswered(count_failed_fanouts),
     ),
     "queueing.flow_control_pipeline": Case(JOBS, SLOW, given("jobs"), failed=shares("loss"), node="1"),
     "services.graph": Case(
@@ -86,7 +128,9 @@ CASES = {
         given("jobs"),
         failed=shares("shed_ratio", "timeout_ratio", "error_ratio"),
     ),
-    "services.load_balancer": Case(TIMED | {"servers": 2}, SLOW, summed("load"), "load"),
+    "services.load_balancer": Case(
+        TIMED | {"servers": 2}, SLOW, summed("load"), "load", without_unanswered(summed("load", "errors"))
+    ),
     "services.autoscaler": Case(
         {"duration": 4, "arrival_rate": 50, "profile": "steady", "method": "events", "replicas": 1}
         | {"service": "5ms", "workers": 1, "max_replicas": 2},
@@ -96,20 +140,27 @@ CASES = {
         shares("rejected"),
     ),
     "services.container_pod": Case(
-        {"jobs": 200, "arrival_rate": 50}, {"app_cpu": "500ms"}, given("jobs"), kinds=("crash",)
+        {"jobs": 200, "arrival_rate": 50},
+        {"app_cpu": "500ms"},
+        given("jobs"),
+        "latencies",
+        lambda run: np.sum(np.isnan(run.tables["latencies"]["latency"])),
+        faults=("crash",),
     ),
     "caching.tier": Case(
         {"duration": 4, "warmup": 0, "read_rate": 50, "write_rate": 5},
         {"workers": 1, "write_time": "1s"},
         count_invocations,
         "history",
+        count_failed_operations,
         node="origin",
     ),
     "sharding.partitioned_store": Case(
         TIMED | {"keys": 1000, "shards": 2},
         {"node_rate": 5},
-        lambda run: len(run.tables["events"]),
+        count_rows("events"),
         "events",
+        lambda run: np.sum(run.tables["events"]["failed"]),
     ),
     "batch.dag": Case(
         {"jobs": 1, "tasks": 200, "workers": 2, "task_time": "40ms"},
@@ -119,41 +170,67 @@ CASES = {
     ),
     "consensus.raft": store(PACED, FAR),
     "consensus.paxos": store(PACED | {"protocol": "multi"}, FAR),
-    "consensus.coordination_service": store({"recipe": "cas"}, {"delay": "20ms"}),
+    # Its `unanswered` counts rounds, each of which takes several operations.
+    "consensus.coordination_service": store({"recipe": "cas"}, {"delay": "20ms"}, unanswered=None),
     "replication.leaderless_quorum_kv": store(PACED, FAR),
     "replication.leader_follower_store": store({"write_rate": 20, "read_rate": 20}, FAR),
     "replication.multi_leader_store": store({"write_rate": 20, "read_rate": 20}, FAR),
     "replication.multi_region": store({"clients": 30, "client_pace": 10}, {"rtt_scale": 5}),
     "replication.causal_store": store({"arrival_rate": 10}, FAR),
-    "lab.testbed": Case(TIMED, {"arrival_rate": 2000, "fsync": "2s"}, summed("series"), "series"),
+    "lab.testbed": Case(
+        TIMED, {"arrival_rate": 2000, "fsync": "2s"}, summed("series"), "series", missed("series")
+    ),
     "links.rpc_ambiguity": Case(
         {"calls": 200, "think_time": "20ms"},
         SLOW,
         given("calls"),
-        failed=shares("error_ratio", "timeout_ratio"),
+        "calls",
+        lambda run: np.count_nonzero(run.tables["calls"]["outcome"]),
     ),
-    "messaging.queue": Case(TIMED | {"consumers": 1, "service": "5ms"}, SLOW, summed("load"), "load"),
+    # Only with rpc does a producer wait for the consumers, which the faults strike.
+    "messaging.queue": Case(
+        TIMED | {"mode": "rpc", "consumers": 1, "service": "5ms"},
+        SLOW,
+        summed("load"),
+        "load",
+        missed("load"),
+    ),
     "messaging.partitioned_log": Case(
-        {"duration": 4, "arrival_rate": 50}, {"consumers": 1} | SLOW, lambda run: run.records_sent
+        {"duration": 4, "arrival_rate": 50},
+        {"consumers": 1} | SLOW,
+        count_rows("records"),
+        "records",
+        counts("records_refused", "records_unknown"),
     ),
-    "messaging.event_store": Case({"commands": 200, "command_rate": 50}, SLOW, given("commands")),
+    "messaging.event_store": Case(
+        {"commands": 200, "command_rate": 50}, SLOW, given("commands"), failed=counts("conflicts")
+    ),
     "transactions.atomic_commit": Case(
-        {"transaction_count": 200, "arrival_rate": 50}, {"fsync": "200ms"}, given("transaction_count")
+        {"transaction_count": 200, "arrival_rate": 50},
+        {"fsync": "200ms"},
+        given("transaction_count"),
+        failed=counts("aborts", "inconsistent"),
     ),
     "transactions.engine": Case(
-        {"transaction_count": 200, "service": "20ms"}, SLOW, given("transaction_count")
+        {"transaction_count": 200, "service": "20ms", "max_attempts": 1},
+        SLOW,
+        given("transaction_count"),
+        failed=counts("aborts"),
+        faults=("crash", "late pause"),
     ),
     "transactions.saga": Case(
         {"sagas": 200, "arrival_rate": 50, "step_time": "5ms"},
         {"workers": 1, "step_time": "200ms"},
         given("sagas"),
+        failed=shares("compensated_fraction"),
     ),
 }
 
-# Models with a success_ratio or an arrival_rate that have no requests to follow, or no share of successes.
+# Models with such a share or an arrival_rate that have no requests to follow, or no share of successes.
 EXEMPT = {
     "queueing.analytic": "a formula",
     "queueing.quantile_pipeline": "see test_late_faults.py",
+    "consensus.lease_lock": "see test_followed_trials.py",
     "services.overload_fluid": "a fixed point",
     "services.rate_limiter": "it decides each request when it arrives",
     "caching.eviction": "a lookup takes no time",
@@ -164,17 +241,15 @@ EXEMPT = {
     "messaging.schema_evolution": "it counts failures to decode",
 }
 
+# A heal_time ends their faults with the load. A slowdown by a factor of 1 keeps them going instead.
+HEALED_BY_THEIR_LIMIT = {"messaging.queue", "messaging.partitioned_log"}
+
 FAULTS = {
     "crash": "kind=crash, node={node}, at=2",
     "pause": "kind=pause, node={node}, at=2",
     "late pause": "kind=pause, node={node}, at=2, lasts=20",
 }
-TROUBLES = [
-    (model, trouble)
-    for model, case in CASES.items()
-    for trouble in [*FAULTS, "overload"]
-    if trouble == "overload" or trouble.split()[-1] in case.kinds
-]
+TROUBLES = [(model, trouble) for model, case in CASES.items() for trouble in [*case.faults, "overload"]]
 
 
 def run_case(model: str, trouble: str, **more: Any) -> dl.Run:
@@ -187,18 +262,15 @@ def run_case(model: str, trouble: str, **more: Any) -> dl.Run:
 def count_outcomes(run: dl.Run) -> tuple[float, float, float]:
     """Return the numbers of offered, answered and unanswered requests."""
     answered, offered = get_ratio(run, "success_ratio")
-    return (
-        offered,
-        answered,
-        get_ratio(run, "unanswered")[0] if "unanswered" in run.model.metrics.names else 0,
-    )
+    name = CASES[run.model.name].unanswered
+    return offered, answered, get_ratio(run, name)[0] if name in run.model.metrics.names else 0
 
 
 def test_no_model_with_requests_is_missing() -> None:
     with_requests = {
         model.name
         for model in dl.models()
-        if "success_ratio" in model.metrics.names or "arrival_rate" in model.fields.names
+        if {"success_ratio", "unanswered"} & set(model.metrics.names) or "arrival_rate" in model.fields.names
     }
     assert with_requests - {"lab.probe"} == CASES.keys() | EXEMPT.keys()
     assert all(
@@ -211,9 +283,7 @@ def test_every_arrival_has_one_outcome(model: str, trouble: str) -> None:
     case, run = CASES[model], run_case(model, trouble)
     offered, answered, unanswered = count_outcomes(run)
     assert offered == case.arrivals(run) > 0
-    if case.failed is not None:
-        assert answered + case.failed(run) + unanswered == offered
-    assert answered + unanswered <= offered
+    assert answered + case.failed(run) + unanswered == offered
     if trouble in ("late pause", "overload"):
         assert unanswered == 0
     else:
@@ -222,13 +292,15 @@ def test_every_arrival_has_one_outcome(model: str, trouble: str) -> None:
 
 @pytest.mark.parametrize(("model", "trouble"), TROUBLES)
 def test_running_on_for_longer_changes_no_count(model: str, trouble: str) -> None:
-    """A run is kept going by its own limit, or else by a fault that comes long after all others."""
+    """A run is kept going by its own limit, or else by a fault that ends long after all others."""
+    case = CASES[model]
     limits = {"heal_time", "drain_limit"} & set(dl.models()[model].fields.names)
-    if limits:
-        longer: Settings = dict.fromkeys(limits, 300)
+    rows = [] if trouble == "overload" else [FAULTS[trouble].format(node=case.node)]
+    if model in HEALED_BY_THEIR_LIMIT:
+        longer: Settings = {"faults": "; ".join([*rows, "kind=slow, amount=1, node=0, at=1, lasts=500"])}
+    elif limits:
+        longer = dict.fromkeys(limits, 300)
     else:
-        case = CASES[model]
-        rows = [] if trouble == "overload" else [FAULTS[trouble].format(node=case.node)]
-        late = f"kind={case.kinds[-1]}, node={case.node}, at=500, lasts=1"
+        late = f"kind={case.faults[-1].split()[-1]}, node={case.node}, at=500, lasts=1"
         longer = {"faults": "; ".join([*rows, late])}
     assert count_outcomes(run_case(model, trouble, **longer)) == count_outcomes(run_case(model, trouble))
