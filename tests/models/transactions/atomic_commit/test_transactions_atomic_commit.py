@@ -160,10 +160,20 @@ def test_the_others_free_the_hot_row_after_a_timeout(protocol):
 
 
 def test_transactions_in_doubt_follow_littles_law():
-    run = dl.run(VETOED, transaction_count=10_000, vote_no=0, delay="10ms", fsync="0.1ms", seed=1)
+    settings = {"transaction_count": 10_000, "vote_no": 0, "delay": "10ms", "fsync": "0.1ms"}
+    run = dl.run(VETOED, **settings, trace=True, seed=1)
     assert run["in_doubt"] == pytest.approx(100 * 0.0201, rel=0.04)  # four standard errors of the rate
-    # About two transactions are open at the last arrival, where both rates end.
-    assert run["in_doubt"] == pytest.approx(run["throughput"] * run["doubt_time_mean"], rel=2 / 10_000)
+
+    # Both rates end at the last arrival. The law is exact with what the trace shows after that.
+    events = run.trace.frame()
+    end = events["time"][events["type"] == "request"].max()
+    late = events[(events["type"] == "apply") & (events["time"] > end)]
+    at_participant = late["node"].str.startswith("participant")
+    delays = (late["time"] - end)[at_participant]
+    late_doubt = (delays[late["label"] == "committed"].sum() - delays[late["label"] == "in doubt"].sum()) / 3
+    commits = run["throughput"] * end + np.sum(~at_participant)
+    assert commits == pytest.approx(10_000)
+    assert run["in_doubt"] * end + late_doubt == pytest.approx(commits * run["doubt_time_mean"])
 
 
 STORM = {
@@ -233,7 +243,6 @@ def test_a_rotting_log_is_refused():
 
 
 @pytest.mark.parametrize("protocol", ["two_phase", "presumed_abort"])
-@pytest.mark.may_warn("event: transactions are in doubt")
 def test_a_crash_between_prepare_and_commit_blocks(protocol: str) -> None:
     one = {"transaction_count": 1, "vote_no": 0, "crash_role": "coordinator", "protocol": protocol}
     one |= {"crash_rate": 10, "delay": "20ms", "fsync": "10ms", "restart": 4, "drain_limit": 3.5}
