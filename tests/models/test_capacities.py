@@ -9,7 +9,7 @@ import distlab as dl
 
 FOLLOWERS, QUORUM = "replication.leader_follower_store", "replication.leaderless_quorum_kv"
 SITES, REGIONS = "replication.multi_leader_store", "replication.multi_region"
-pytestmark = pytest.mark.may_warn("event: when a run ended", "unsettled", "warmup")
+pytestmark = pytest.mark.may_warn("unsettled", "warmup")
 
 
 def test_a_leader_ships_all_that_a_round_trip_holds() -> None:

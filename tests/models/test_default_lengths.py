@@ -115,9 +115,10 @@ def test_a_run_does_not_grow_beyond_its_cap() -> None:
     assert any("has reached its cap" in str(warning.message) for warning in caught)
 
 
-def test_a_chosen_run_that_ends_before_every_fault_is_refused() -> None:
-    with pytest.raises(ValueError, match="it begins at 30 s, but the run ends at duration = 10 s"):
-        dl.run(RAFT, faults=LATE_CRASH, duration=10)
+def test_a_chosen_run_that_ends_before_a_fault_is_kept_and_warns() -> None:
+    with pytest.warns(dl.DistlabWarning, match="comes too late: it begins at 30 s, but faults end at 10 s"):
+        run = dl.run(RAFT, faults=LATE_CRASH, duration=10)
+    assert run.params["duration"] == 10 and [notice.code for notice in run.warnings] == ["unreached"]
     assert not dl.sweep(RAFT, faults=LATE_CRASH, duration=[10, 32], clients=0, reps=1).warnings
 
 

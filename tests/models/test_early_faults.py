@@ -1,4 +1,4 @@
-"""A default warm-up ends before the first fault. A chosen one that hides a whole fault is refused."""
+"""A default warm-up ends before the first fault. A chosen one that hides a whole fault warns."""
 
 import re
 import warnings
@@ -163,11 +163,12 @@ def test_a_default_warm_up_measures_a_fault_that_a_longer_one_misses(model, faul
         ("queueing.station", PAUSE, {"jobs": 1000, "warmup_fraction": 0, "warmup_jobs": 1000}),
     ],
 )
-def test_a_chosen_warm_up_that_hides_a_whole_fault_is_refused(model, fault, setting):
-    with pytest.raises(
-        ValueError, match="comes too early: it begins at 1 s, and is over when the warm-up ends"
-    ):
-        run_at(model, 1, fault, setting)
+def test_a_chosen_warm_up_that_hides_a_whole_fault_is_kept_and_warns(model, fault, setting):
+    chosen = with_fault(model, 1, fault, setting)
+    runs, warned = run_with(model, chosen)
+    assert len(warned) == 1
+    assert "comes too early: it begins at 1 s, and is over when the warm-up ends" in warned[0]
+    assert all(runs.params[name] == chosen[name] for name in chosen if name.startswith("warmup"))
 
 
 def test_only_the_points_whose_warm_up_hides_the_fault_warn():
@@ -264,9 +265,9 @@ def test_a_fault_that_begins_no_single_episode_does_not_warn(model, time, fault,
     assert not run_at(model, time, fault, setting)[1]
 
 
-def test_the_refusal_names_the_row():
+def test_the_warning_names_the_row():
     plan = "kind=clock_drift, node=0, amount=2, at=0; kind=clock_jump, node=1, amount=1, at=30, lasts=5"
-    with pytest.raises(ValueError, match="row 1 of faults comes too early.* ends at 100 s"):
+    with pytest.warns(dl.DistlabWarning, match="row 1 of faults comes too early.* ends at 100 s"):
         dl.run("clocks.physical", faults=plan, duration=200, warmup=100, seed=1)
 
 

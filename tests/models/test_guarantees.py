@@ -46,7 +46,6 @@ def voided(call, model, **params):
         ("replication.leaderless_quorum_kv", ABD | {"fsync_lie": 0.5, "crash_rate": 1}, "fsync_lie is 0"),
     ],
 )
-@pytest.mark.may_warn("event: still open when a run ended")
 def test_a_broken_assumption_is_named(model, params, words):
     with pytest.warns(dl.GuaranteeWarning, match=words) as caught:
         dl.run(model, seed=1, **params)

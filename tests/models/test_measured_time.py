@@ -48,7 +48,6 @@ def differing(name: str, **params: Any) -> list[str]:
 
 
 @pytest.mark.parametrize("name, params", models_with("heal_time"), ids=str)
-@pytest.mark.may_warn("event: when a run ended")
 def test_without_faults_the_healing_changes_no_measurement(name: str, params: dict[str, Any]) -> None:
     assert differing(name, **NO_FAULTS.get(name, {}), **params) == []
 
@@ -83,7 +82,6 @@ def test_without_faults_no_fault_is_in_the_measured_time(name: str, params: dict
     ],
     ids=str,
 )
-@pytest.mark.may_warn("event: still open when a run ended")
 def test_slow_timers_are_not_taken_for_a_standstill(name: str, params: dict[str, Any]) -> None:
     runs = dl.sweep(name, **params, duration=4, heal_time=1, reps=10, threads=1, progress=False).array
     assert not runs["stuck"].any() and not runs["violations"].any()
@@ -110,7 +108,7 @@ def test_a_store_whose_requests_still_fail_is_stuck() -> None:
 
 @pytest.mark.parametrize("disk, level", [("kept", "flushed"), ("kept", "memory"), ("lost", "flushed")])
 @pytest.mark.parametrize("fsync", [0, 0.001])
-@pytest.mark.may_warn("event: still open when a run ended", "guarantee")
+@pytest.mark.may_warn("guarantee")
 def test_a_store_that_is_down_has_lost_what_is_on_no_disk(disk: str, level: str, fsync: float) -> None:
     """The witness is the same run with the time to start again."""
     power = dl.faults(*(dl.fault("crash", node=i, at=2.1, disk=disk) for i in range(3)))
@@ -150,7 +148,6 @@ def test_overloaded_servers_are_no_fault_of_the_protocol() -> None:
         ("replication.leader_follower_store", {"crash_rate": 0.3, "heal_time": 1}, "failover_timeout"),
     ],
 )
-@pytest.mark.may_warn("event: still open when a run ended")
 def test_a_setting_that_can_leave_a_run_stuck_is_named(name: str, params: dict[str, Any], cause: str) -> None:
     with pytest.warns(dl.DistlabWarning, match=cause):
         assert dl.run(name, **params, duration=3).violations == 0

@@ -4,9 +4,7 @@ import pytest
 
 import distlab as dl
 
-pytestmark = pytest.mark.may_warn(
-    "event: still open when a run ended", "overload", "setting: partition_start", "unsettled", "warmup"
-)
+pytestmark = pytest.mark.may_warn("overload", "setting: partition_start", "unsettled", "warmup")
 
 PATIENT = {"queue": None, "timeout": None}
 FRONT = {"name": "web", "calls": "db", "service": "1ms", "blocking": False}

@@ -195,7 +195,7 @@ def test_a_table_is_not_read_cell_by_cell(monkeypatch):
 def test_missing_sizes_and_times_are_named():
     with pytest.raises(ValueError, match="which column has the size"):
         dl.miss_ratios(["a", "a"], in_bytes=True)
-    with pytest.warns(dl.DistlabWarning, match="ttl assumes 1000 requests a second"):
+    with pytest.raises(ValueError, match="no times, which ttl needs"):
         dl.miss_ratios(["a", "a"], policies="lru", ttl=1)
     assert dl.miss_ratios(["a", "a"], policies="lru", ttl=1, arrival_rate=0.5).miss_ratio["lru"][0] == 1
     assert columns(dl.read_requests("key,size\na,\nb,\n")) == {"key": [0, 1]}

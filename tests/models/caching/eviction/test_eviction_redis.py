@@ -59,7 +59,7 @@ def test_miss_ratios_gives_each_policy_its_own_parameters():
     assert found.miss_ratio["sampled_lfu"][0] == alone.miss_ratio
     with pytest.raises(ValueError, match="lfu_decay_time has no effect without the policy sampled_lfu"):
         dl.miss_ratios(policies="sampled_lru", lfu_decay_time=60)
-    with pytest.warns(dl.DistlabWarning, match="no times, so sampled_lru assumes 1000 requests"):
+    with pytest.raises(ValueError, match="no times, which sampled_lru needs"):
         dl.miss_ratios([1, 2, 1], policies="sampled_lru")
 
 

@@ -201,5 +201,5 @@ def test_what_is_refused():
 def test_a_table_has_no_window():
     with pytest.raises(ValueError, match="store is window"):
         run(commands=10, store="table", dedup_window=60)
-    with pytest.warns(dl.DistlabWarning, match="store = window"):
+    with pytest.raises(ValueError, match="has no effect unless store = window"):
         run(commands=10, bug="window_too_short")

@@ -85,6 +85,8 @@ def test_more_consumers_swamp_their_store_and_a_limit_saves_it():
     assert limited["effects_pending"] == 0
 
 
-def test_a_run_that_ends_before_the_first_decision_gets_a_warning():
-    with pytest.warns(dl.DistlabWarning, match="before the first decision of the autoscaler"):
-        dl.run(LOG, autoscaler="target")
+def test_only_a_chosen_run_ends_before_the_first_decision_and_warns():
+    run = dl.run(LOG, autoscaler="target")
+    assert run.params["duration"] == 4 * run.params["scale_period"]
+    with pytest.warns(dl.SettlingWarning, match="slowest timer takes about 15 s, but the run ends at 10 s"):
+        dl.run(LOG, autoscaler="target", duration=10)

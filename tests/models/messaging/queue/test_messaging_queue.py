@@ -357,9 +357,10 @@ def test_settings_without_effect_are_refused(params: dict[str, Any], words: str)
         run(ONE | params)
 
 
-def test_locks_that_never_expire_give_a_warning() -> None:
-    with pytest.warns(Warning, match="stay locked"):
-        run(ONE | {"visibility_timeout": None, "ack_loss": 0.1})
+def test_locks_that_never_expire_leave_messages_in_flight() -> None:
+    """The consumer holds all ten messages, and the broker gets none of its acknowledgements."""
+    result = run(ONE | {"initial_messages": 10, "prefetch": 10, "visibility_timeout": None, "ack_loss": 1})
+    assert (result["once"], result["acknowledged"], result["in_flight"]) == (1, 0, 10)
 
 
 def test_a_long_backlog_is_worked_off() -> None:

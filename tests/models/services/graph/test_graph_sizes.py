@@ -100,9 +100,11 @@ def test_a_what_if_finds_the_time_that_one_service_adds():
 def test_the_gate_examines_the_shared_services_of_a_large_graph():
     rows = graph(lambda i: range(1, 69) if i == 0 else [69] if i < 4 else [], count=70)
     system = dl.setup(GRAPH, topology=rows, service="10us", arrival_rate=1)
-    with pytest.warns(dl.DistlabWarning, match="only the 8 with the most callers"):
-        gate = dl.readiness_gate(system, only=["transient_errors"], reps=2)
-    assert [one.target for one in gate.results[0].evidence] == ["s69", *(f"s{i}" for i in range(1, 8))]
+    gate = dl.readiness_gate(system, only=["transient_errors"], reps=2)
+    *examined, others = gate.results[0].evidence
+    assert [one.target for one in examined] == ["s69", *(f"s{i}" for i in range(1, 8))]
+    assert (others.target, others.verdict) == ("61 services", "undecided")
+    assert "only the 8 with the most callers" in others.reason
 
 
 @pytest.mark.parametrize(

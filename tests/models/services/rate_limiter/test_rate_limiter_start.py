@@ -65,3 +65,14 @@ def test_a_graph_warns_until_its_limiter_keeps_the_rate(how: dict[str, Any]) -> 
 def test_a_quota_of_many_millions_warns() -> None:
     with pytest.warns(dl.DistlabWarning, match="admitted is probably higher"):
         admitted(limiter="sliding_window", rate_window="1d", rate_limit=200, arrival_rate=400, duration=10)
+
+
+def test_the_scope_of_window_edge_measures_its_pulse() -> None:
+    """The pulse straddles an edge, so a limiter that forgets the first window admits its quota twice."""
+    scope = {"limiter": "sliding_window", "profile": "pulse", "peak_factor": 200, "period": 1.05}
+    sound, buggy = (
+        dl.run("services.rate_limiter", **scope, arrival_rate=100, duration=3, bug=bug, seed=1)
+        for bug in ("none", "window_edge")
+    )
+    assert sound.violations == 0 < buggy.violations
+    assert sound.peak_admitted < 1100 and buggy.peak_admitted > 1800
