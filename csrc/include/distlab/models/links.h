@@ -874,8 +874,10 @@ typedef struct dlab_links_rpc_ambiguity_metrics {
     int64_t violations;
     /* [1/s, 0 .. inf] Calls that end ok per second, until the last call ends. */
     dlab_ratio throughput;
+    /* [0 .. 1] Share of calls that never end, or never begin, because the client stays paused. */
+    dlab_ratio unanswered;
 } dlab_links_rpc_ambiguity_metrics;
-_Static_assert(sizeof(dlab_links_rpc_ambiguity_metrics) == 392, "dlab_links_rpc_ambiguity_metrics");
+_Static_assert(sizeof(dlab_links_rpc_ambiguity_metrics) == 408, "dlab_links_rpc_ambiguity_metrics");
 typedef struct dlab_links_rpc_ambiguity_trace_row {
     /* [s] When (true time). */
     double time;
