@@ -90,7 +90,8 @@ def count_failed_operations(run: dl.Run) -> float:
             began[process] = time
         elif began.pop(process) <= run.params["duration"]:
             failed += kind == INFO or (kind == FAIL and operation != CAS)
-    return failed
+    # A store counts an operation as failed if following gives it up, and its history leaves it open.
+    return failed + sum(time <= run.params["duration"] for time in began.values())
 
 
 def store(settings: Settings, overload: Settings, **more: Any) -> Case:
@@ -152,7 +153,7 @@ CASES = {
         {"workers": 1, "write_time": "1s"},
         count_invocations,
         "history",
-        count_failed_operations,
+        without_unanswered(count_failed_operations),
         node="origin",
     ),
     "sharding.partitioned_store": Case(
@@ -160,7 +161,7 @@ CASES = {
         {"node_rate": 5},
         count_rows("events"),
         "events",
-        lambda run: np.sum(run.tables["events"]["failed"]),
+        without_unanswered(lambda run: np.sum(run.tables["events"]["failed"])),
     ),
     "batch.dag": Case(
         {"jobs": 1, "tasks": 200, "workers": 2, "task_time": "40ms"},

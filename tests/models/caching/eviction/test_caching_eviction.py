@@ -199,7 +199,7 @@ def test_missing_sizes_and_times_are_named():
         dl.miss_ratios(["a", "a"], policies="lru", ttl=1)
     assert dl.miss_ratios(["a", "a"], policies="lru", ttl=1, arrival_rate=0.5).miss_ratio["lru"][0] == 1
     assert columns(dl.read_requests("key,size\na,\nb,\n")) == {"key": [0, 1]}
-    with pytest.warns(dl.DistlabWarning, match="dates of a spreadsheet"):
+    with pytest.raises(ValueError, match="dates of a spreadsheet"):
         dl.read_requests(days := "key,time\na,46095.25\na,46095.5\n")
     assert columns(dl.read_requests(days, unit="d"))["time"] == [0, 6 * 3600]
 
