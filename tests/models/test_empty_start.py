@@ -18,8 +18,8 @@ POD = {"pattern": "library", "hops": 1, "cpu_quota": None, "app_cpu": "exponenti
     [
         ("queueing.station", "wait", {"arrival_rate": 98, "jobs": 2000}, 400),
         ("services.graph", "latency_mean", GRAPH | {"arrival_rate": 98, "jobs": 2000}, 200),
-        ("messaging.queue", "wait_mean", QUEUE | {"arrival_rate": 98}, 200),
-        ("services.container_pod", "latency_mean", POD | {"arrival_rate": 98}, 200),
+        ("messaging.queue", "wait_mean", QUEUE | {"arrival_rate": 98, "duration": 30}, 200),
+        ("services.container_pod", "latency_mean", POD | {"arrival_rate": 98, "jobs": 2000}, 200),
         (
             "queueing.network",
             "response",

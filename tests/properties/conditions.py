@@ -61,6 +61,7 @@ SILENT = {
     ("messaging.queue", "ack"),  # no delivery fails unless something is lost, slow or down
     ("queueing.network", "discipline"),  # it decides whether there is an exact solution, but not its means
     ("services.container_pod", "quota_burst"),  # it can act in the run without proxies, which has no metrics
+    ("services.graph", "autoscaler"),  # one replica is enough for the default load
     ("transactions.saga", "recovery_limit"),  # it ends only runs that would otherwise go on and on
 }
 # Parameters that choose between two ways to compute the same results. They must change nothing.
