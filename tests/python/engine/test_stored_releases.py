@@ -156,11 +156,15 @@ def test_a_pickled_study_opens_after_defaults_have_changed(
 ) -> None:
     pytest.importorskip("scipy")
     old = [("queueing.station", "warmup_fraction", "0.3"), ("queueing.analytic", "servers", "2")]
+    old += [("queueing.analytic", "system", "mmc")]  # no release could run M/M/1 with two servers
     monkeypatch.setattr(releases, "CHANGES", [releases.Change(RELEASE, *row) for row in old])
     for path in (stored / release / "pickles").iterdir():
         thing = pickle.loads(path.read_bytes())
         if path.stem == "fit":
             assert thing.settings["servers"] == "2"
+            two_servers = pytest.approx(1 / (100 * (1 - 0.25**2)))  # the mean time of M/M/2 at a load of 0.25
+            assert dl.run(thing.model, **thing.settings, arrival_rate=50).latency_mean == two_servers
+            assert thing.predict(arrival_rate=50)["latency_mean"].value == two_servers
         if path.stem == "optimum":
             assert thing.settings["warmup_fraction"] == "0.3"
 
