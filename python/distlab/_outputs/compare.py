@@ -265,9 +265,15 @@ class Comparison(Stored, Explainable):
             return (self._kept_with_failures or {}).get(name)
         if all(unanswered.failed_shares(sweep, name, self._bounds) is None for sweep in self._sweeps):
             return None
-        return self._sides(
-            name, lambda sweep, _: unanswered.sides(sweep, name, self._bounds, self.confidence)
-        )
+        return self._sides(name, self._side_with_failures)
+
+    def _side_with_failures(self, sweep: Sweep, name: str) -> np.ndarray:
+        """Return ``unanswered.sides``. Beside random runs, an exact value counts as in `_side_of`."""
+        sides = unanswered.sides(sweep, name, self._bounds, self.confidence)
+        if self._is_exact or not sweep.model.exact:
+            return sides
+        failed = np.repeat(sides[..., -1:], max(sweep.reps, 2), axis=-1)
+        return np.concatenate([np.repeat(sides[..., :1], 4, axis=-1), np.zeros_like(failed), failed], axis=-1)
 
     def _count_failures(self, what, name, of_answers):
         """Correct what `_of_answers` gives for the requests that have failed."""
