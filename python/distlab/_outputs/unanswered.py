@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Protocol
 import numpy as np
 
 from distlab import _core
-from distlab._base import intervals
+from distlab._base import intervals, units
 from distlab._base.aliases import Array
 from distlab._inputs import dotted
 from distlab._outputs import merged, named, omitted
@@ -206,6 +206,16 @@ def sentence(model: Model, column: str, share: float | Array | None, counts_fail
         return omitted.sentence(model, column, share)
     start = omitted.phrase(model, column, share)
     return start and f"{start[0].upper()}{start[1:]}; {column} counts them as infinitely slow."
+
+
+def explain_missing_bound(model: Model, column: str) -> str:
+    """Return why a goal on a mean or a maximum needs a bound on the failures; "" for a quantile."""
+    if units.base_and_part(model.column(column))[1].startswith("p"):
+        return ""
+    return (
+        f"a single failed request makes {column} infinite, so a goal on it needs a bound on the failures: "
+        f"{advise(model, column)}"
+    )
 
 
 def advise(model: Model, column: str) -> str:

@@ -129,6 +129,38 @@ def test_six_servers_are_the_fewest_that_have_a_p99() -> None:
     assert "fails at 5 of 20 points" in str(region)
 
 
+def test_a_goal_on_a_mean_asks_for_a_bound_on_the_loss() -> None:
+    """M/M/c/12 always loses some jobs. Those that it serves take 40 ms with one server, and 12 with two."""
+    system = {"system": "mmck", "capacity": 12, "service_rate": 100}
+    target = {"column": "latency_mean", "target": "<= 30ms"}
+    needs_bound = 'needs a bound on the failures: to accept losses, also require something like "success'
+    servers = {"vary": "servers", "between": (1, 12), "arrival_rate": 80, **target, **system}
+    assert needs_bound in str(dl.solve("queueing.analytic", **servers))
+    bounded = dl.solve("queueing.analytic", goals="success_ratio >= 99%", **servers)
+    assert bounded.value == 2 and not bounded.notes
+    cheapest = {"vary": {"servers": (1, 12)}, "cost": "servers", "arrival_rate": 80, **system}
+    best = dl.optimise("queueing.analytic", goals="latency_mean <= 30ms", **cheapest)
+    assert needs_bound in " ".join(str(best).split())
+
+    load = {"vary": "arrival_rate", "between": (1, 200), **target}
+    with pytest.raises(ValueError, match=needs_bound):
+        dl.solve("queueing.analytic", **load, **system)
+    with pytest.raises(ValueError, match=needs_bound):
+        dl.solve(STATION, **load, capacity=12, jobs=300, reps=4)
+    # At 11 ms, M/M/1 has a load of 1/11 and loses under one job in a billion: the latency decides.
+    found = dl.solve("queueing.analytic", **load | {"target": "<= 11ms"}, **system)
+    assert found.value == pytest.approx(100 / 11)
+
+
+def test_failures_make_runs_slower_than_an_exact_value() -> None:
+    exact = dl.sweep("queueing.network")
+    crash = "kind=crash, node=0, at=20s, lasts=0.1s"
+    runs = dl.sweep("queueing.network", method="simulation", faults=crash, reps=5)
+    slower, faster = (dl.compare(*sides).difference("response") for sides in ((exact, runs), (runs, exact)))
+    assert slower["mean"] == slower["high"] == math.inf and not np.isnan(slower["low"])
+    assert faster["mean"] == faster["low"] == -math.inf and faster["high"] == pytest.approx(-slower["low"])
+
+
 def test_a_quantile_is_that_of_all_jobs() -> None:
     """M/M/1/1 at a load of 0.25 loses a fifth of the jobs, and serves the others without a wait."""
     base = {"model": STATION, "parameters": {"arrival_rate": 25, "capacity": 1, "jobs": 5000}}

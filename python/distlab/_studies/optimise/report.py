@@ -85,6 +85,16 @@ def _describe_failures(best: Optimum) -> str:
     return text
 
 
+def _explain_first_failure(best: Optimum) -> str:
+    """Return a sentence if a cheaper point has failed requests, and thus an infinite mean."""
+    latency = _latency_column(best)
+    reason = latency and unanswered.explain_missing_bound(best.model, latency)
+    for check in (*best.neighbours.values(), *best.attempts) if reason and best.found else ():
+        if check and check.counts_failures and check.failed and check.results[latency].value == math.inf:
+            return f"Requests fail with {_describe_differences(best, check)}, and {reason}."
+    return ""
+
+
 def explain_unconfirmed(model: Model, goals: Sequence[Goal], check: Check) -> list[str]:
     """Why a point whose estimates meet the goals is not confirmed, and what would confirm it."""
     by_text = {goal.text: goal for goal in goals}
@@ -177,7 +187,7 @@ def caution_short_runs(model: Model, check: Check) -> str:
 def notes(best: Optimum) -> list[str]:
     """What limits the answer."""
     check = _answer_or_nearest(best)
-    sentences = [_describe_failures(best)]
+    sentences = [_describe_failures(best), _explain_first_failure(best)]
     if check.errors:
         sentences.append(f"{check.errors} of its {check.reps} runs ended with an error.")
     sentences += explain_unconfirmed(best.model, best.goals, check) if best.found else []

@@ -68,6 +68,7 @@ class Line:
         self.seen: dict[float, dict[str, tuple[float, ...]]] = {}
         # (value, column) where the column's true mean is infinite.
         self._endless: set[tuple[float, str]] = set()
+        self._of_answers: dict[float, float] = {}  # the latency at each value, without the failures
 
     def sweep(self, values: Sequence[float] | Array) -> Sweep:
         """Run the model at these values, and record the results in `seen`."""
@@ -89,6 +90,7 @@ class Line:
         estimates = {name: np.c_[s["mean"], s["low"], s["high"]] for name, s in stats.items()}
         if self.latency is not None:
             self.counts_failures |= unanswered.failed_shares(result, self.latency, self.bounds) is not None
+            self._of_answers.update(zip(values.tolist(), result.mean(self.latency).tolist(), strict=True))
             estimates[FAILED] = (
                 np.asarray(omitted.failed_share(result, self.latency)).reshape(-1, 1).repeat(3, 1)
             )
@@ -149,6 +151,22 @@ class Line:
         if all(seen[name][0] != math.inf for seen in self.seen.values()):
             return ""
         return f"; a failed request counts as infinitely slow: {unanswered.advise(self.model, name)}"
+
+    def explain_first_failure(self, answer: float, goals: Sequence[_goals.Goal]) -> str:
+        """Return a clause if only failed requests keep a mean from its limit next to the answer; else "".
+
+        The answer is then where the runs meet their first failure, which depends on their length.
+        """
+        limits = [goal.limit for goal in goals if goal.column == self.latency]
+        if not self.counts_failures or (name := self.latency) is None:
+            return ""
+        below = [value for value in sorted(self.seen) if value < answer]
+        above = [value for value in sorted(self.seen) if value > answer]
+        for value in (*below[-1:], *above[:1]):
+            if self.mean(value, name) == math.inf and self._of_answers[value] <= min(limits):
+                reason = unanswered.explain_missing_bound(self.model, name)
+                return reason and f"requests fail with {self.field.name} = {self.text(value)}, and {reason}"
+        return ""
 
     def curves(self) -> dict[str, Array]:
         """Return, for each column, a row (value, mean, low, high) for each value that was run, sorted by

@@ -178,7 +178,7 @@ def solve(
         on the side that meets the target, at which all of them hold. A latency meets its target from below,
         a throughput or success ratio from above; the target of another column needs a sign.
         A failed request counts as infinitely slow, unless a goal bounds the failures; a latency is then that
-        of the answered requests.
+        of the answered requests. A mean needs such a goal if any request can fail.
     reps, seed, threads, executor
         As in ``dl.sweep``, for random models. For an integer, the repetitions are doubled until the
         intervals of the answer and its neighbour exclude the target. For a real number, more `reps` narrow
@@ -233,10 +233,14 @@ def _solve(
         both_ends = resolve(model, params | {vary: [low, high]}, check=False)
         refuse_idle(both_ends)
     params = params | find_shared_switches(both_ends)
-    bounds = unanswered.find_bounds([_goals.Goal(name, None, name, sign or "", "value", level), *wanted])
-    line = Line(model, field, [name, *(goal.column for goal in wanted)], bounds, params, plan, reps, **call)
+    all_goals = [_goals.Goal(name, None, name, sign or "", "value", level), *wanted]
+    bounds = unanswered.find_bounds(all_goals)
+    line = Line(model, field, [goal.column for goal in all_goals], bounds, params, plan, reps, **call)
     with line.sweeps:
         value, answer = _search(line, name, sign, level, wanted, (low, high))
+        first_failure = line.explain_first_failure(value, all_goals)
+        if first_failure and not line.whole:
+            raise ValueError(first_failure)
         interval = span.around(line, answer) if answer else (value, value)
     with of_preset.treating_as_untouched(untouched):
         one = run(model, seed=1 if model.exact else line.sweeps.seed, **params, **{vary: value})
@@ -248,6 +252,7 @@ def _solve(
         steady.examine(answer.pair, call["threads"], call["token"])
         _mention_doubts(found, answer)
     _mention_failures(found, line.latency)
+    found.notes += (f"{first_failure[0].upper()}{first_failure[1:]}.",) if first_failure else ()
     return found
 
 
