@@ -141,6 +141,14 @@ def rows_of_marked_tests(request):
         yield
 
 
+@pytest.fixture
+def uncorrected_station(monkeypatch):
+    """Lets a sweep reuse the station's rows in old checkpoints, which the corrections since do not change."""
+    import distlab as dl  # tests of C alone do not import distlab
+
+    monkeypatch.setattr(dl.queueing.station, "results_version", 0)
+
+
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_protocol(item):
     """This is no fixture, so that it also holds for the fixtures of a whole module."""

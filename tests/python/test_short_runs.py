@@ -1,4 +1,4 @@
-"""A run that is short against a model's timers warns, and the length that the warning names suffices."""
+"""A chosen length that is short against a model's timers warns, and the length that the warning names suffices."""
 
 import re
 
@@ -15,13 +15,19 @@ def timer_warnings(result, timer):
     return [notice for notice in result.warnings if (notice.code, notice.subject) == ("unsettled", timer)]
 
 
+def read_default_lengths(model):
+    """A call that states these keeps them."""
+    fields = dl.Model(model).fields
+    return {name: fields[name].default for name in ("duration", "warmup") if name in fields}
+
+
 def read_remedy(notice):
     return {name: float(value) for name, value in re.findall(r"(warmup|duration)=([\d.]+)", notice.sentence)}
 
 
 @pytest.mark.former_defaults
 def test_the_first_election_costs_the_share_that_the_warning_names():
-    sweep = dl.sweep(RAFT, election_timeout=["150ms", "1s", "7.5s"], reps=2)
+    sweep = dl.sweep(RAFT, election_timeout=["150ms", "1s", "7.5s"], reps=2, **read_default_lengths(RAFT))
     (notice,) = timer_warnings(sweep, "election_timeout")
     assert notice.points == (2,)
     share = int(re.search(r"(\d+) %", notice.sentence)[1]) / 100
@@ -49,5 +55,7 @@ def test_a_start_up_that_is_asked_for_or_left_out_is_no_surprise():
 )
 def test_a_cycle_that_outlasts_the_run(model, timer, seconds, small):
     assert not timer_warnings(dl.run(model, **small), timer)
-    (notice,) = timer_warnings(dl.run(model, **small, **{timer: seconds}), timer)
+    assert not timer_warnings(dl.run(model, **small, **{timer: seconds}), timer)
+    chosen = dl.run(model, **small, **{timer: seconds}, **read_default_lengths(model))
+    (notice,) = timer_warnings(chosen, timer)
     assert not timer_warnings(dl.run(model, **small, **{timer: seconds}, **read_remedy(notice)), timer)

@@ -145,6 +145,18 @@ def example_goal(model: Model, column: str) -> str:
     return f"{column_beside(model, column)} {'>= 99%' if good else '<= 1%'}"
 
 
+def _has_no_failure(result: Run | Sweep, rule: LeftOut) -> bool:
+    """Whether the counts of the runs show that nothing fails. That spares a large sweep a merge."""
+    metrics = result.data.metrics
+    ratios = {metric.name for metric in result.model.metrics if metric.type == "ratio"}
+    if not ratios.intersection(metrics.dtype.names or ()).issuperset(rule.columns):
+        return False
+    counts = [metrics[name] for name in rule.columns]
+    if rule.good:
+        return len(counts) == 1 and bool((counts[0]["num"] == counts[0]["den"]).all())
+    return not any(count["num"].any() for count in counts)
+
+
 def _find_failures(result: Run | Sweep, shown: Iterable[str], least: float) -> tuple[str, Array] | None:
     """Return the first column that leaves out at least this share somewhere, and its share at each point."""
     for name in shown:
@@ -153,6 +165,7 @@ def _find_failures(result: Run | Sweep, shown: Iterable[str], least: float) -> t
             rule is None
             or (result.unrecorded and dotted.is_dotted(name))
             or {*rule.columns} & {*result.unrecorded}
+            or _has_no_failure(result, rule)
         ):
             continue
         shares = np.ravel(np.asarray(failed_share(result, name)))

@@ -103,6 +103,9 @@ def spans(source: Source) -> Iterator[Item]:
     statuses = span_names.choices(source.run, "spans", "status")
     if not len(rows):
         warn("no request was traced, so the file has no spans: increase span_sampling", code="display")
+    # Requests are followed after the series have ended.
+    for times in (rows[name] for name in ("start", "arrived", "began", "finished", "end")):
+        source.end = float(np.nanmax(times, initial=source.end))
     places: dict[int, Place] = {}
     for row in _iterate_as_dicts(rows[np.argsort(rows["trace"], kind="stable")]):
         number = row["span"]

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import warnings
 
 import pytest
@@ -41,7 +42,8 @@ def test_the_advice_for_a_browser_works(monkeypatch: pytest.MonkeyPatch) -> None
     manager, figure = font_manager.fontManager, Figure()
     text, uploaded = figure.text(0, 0, letter_of_another_font()), font_manager.findfont("STIXGeneral")
     own = font_manager.findfont("DejaVu Sans")
-    monkeypatch.setattr(manager, "ttflist", [font for font in manager.ttflist if font.fname == str(own)])
+    only_own = [font for font in manager.ttflist if os.path.realpath(font.fname) == os.path.realpath(own)]
+    monkeypatch.setattr(manager, "ttflist", only_own)
     monkeypatch.setattr(browser, "ACTIVE", True)
     with pytest.warns(dl.DistlabWarning, match=r"upload .*fontManager\.addfont"):
         fonts.cover(figure)

@@ -236,7 +236,7 @@ def test_the_result_and_the_command_line_say_it(capsys: pytest.CaptureFixture[st
         ("consensus.raft", RAFT, "changes", "time={}, ask=remove, node=1"),
         ("messaging.partitioned_log", {}, "group_plan", "time={}, change=restart"),
         ("messaging.partitioned_log", {}, "change_at", "{}"),
-        ("messaging.partitioned_log", {}, "replay_at", "{}"),
+        ("messaging.partitioned_log", {"heal_time": 2}, "replay_at", "{}"),
         ("messaging.partitioned_log", {"transaction_interval": 0.1}, "hang_at", "{}"),
         ("messaging.stream_processor", {"partitions": 2, "idle_partition": True}, "idle_from", "{}"),
         ("queueing.network", {"method": "simulation", "pause": 1}, "pause_start", "{}"),

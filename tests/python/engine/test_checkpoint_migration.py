@@ -25,7 +25,10 @@ sys.path.insert(0, str(STORED))
 import cases
 import checkpoint_calls
 
-pytestmark = pytest.mark.filterwarnings("ignore:.*use of fork", "error:checkpoint")
+pytestmark = [
+    pytest.mark.filterwarnings("ignore:.*use of fork", "error:checkpoint", "ignore:checkpoint.*did not record"),
+    pytest.mark.usefixtures("uncorrected_station"),
+]
 
 FILES = {
     "checkpoints/finished.sqlite": cases.CHECKPOINTS["finished"]["call"],

@@ -44,14 +44,19 @@ CORRECTED = {
     "consensus.leader_election": "unavailability|downtime",
     "consensus.raft": "fingerprint|^/choices|/tables/|/series/|latency|throughput|messages|bytes|commits|"
     "back_offs|downtime|unavailability|stuck|violations|broken",
+    "links.failure_detector": "/params/(margin|window)",  # None now stands for the values of the detector
 }
+# No detector noticed the faults in the plan of this run, so it lacks an election. The sweep has no plan.
+CORRECTED_RUNS = {"consensus.leader_election": "fingerprint|messages|announcements|^/trace"}
 SHARES_OF_YES = {
     "is_linearizable", "is_valid", "is_safe", "is_confirmed", "serializable", "strict_serializable",
     "gate_passed",
 }  # fmt: skip
 
 
-def is_corrected(name: str, place: str) -> bool:
+def is_corrected(name: str, place: str, kind: str = "sweeps") -> bool:
+    if kind == "runs" and name in CORRECTED_RUNS and re.search(CORRECTED_RUNS[name], place.split(": ")[0]):
+        return True
     if sys.maxsize < 2**32 and "peak_memory" in place.split(": ")[0]:  # stored with pointers of 64 bits
         return True
     return name in CORRECTED and re.search(CORRECTED[name], place.split(": ")[0]) is not None
@@ -150,12 +155,12 @@ def test_a_row_of_it_runs_again_bit_for_bit(kind: str, name: str) -> None:
         known = LAYOUTS["models"][result.model.name]
         released = {*known["columns"], *(metric["name"] for metric in known["metrics"])}
         compared = [name for name in then.dtype.names if name in released]
-        compared = [column for column in compared if not is_corrected(name, column)]
+        compared = [column for column in compared if not is_corrected(name, column, kind)]
         assert compared
         for column in compared:
             now, before = one.array[column], then[column]
             assert now.tobytes() == before.tobytes() or (result.model.exact and same_formula(before, now))
-        if is_corrected(name, "fingerprint"):
+        if is_corrected(name, "fingerprint", kind):
             continue
         if kind == "sweeps":
             assert (one.fingerprint or 0) == result.fingerprints.reshape(result.points, -1)[row]
@@ -174,7 +179,7 @@ def test_the_same_call_gives_the_same_numbers(kind: str, name: str) -> None:
     changed = lost(without_hashes(EXPECTED[kind][name]), today)
     if result.model.exact:
         changed = [line for line in changed if not same_formula(*re.findall(r"'([^']*)'", line))]
-    assert [line for line in changed if not is_corrected(name, line)] == []
+    assert [line for line in changed if not is_corrected(name, line, kind)] == []
 
 
 @pytest.mark.parametrize("name", list(EXPECTED["runs"]))
@@ -183,8 +188,8 @@ def test_a_recipe_makes_the_same_run(name: str) -> None:
     then = EXPECTED["runs"][name]
     run = run_recipe(then["recipe"], keep=[*then["tables"], *then["series"]])
     changed = lost(then["metrics"], again(make.plain(run.array)))
-    assert [line for line in changed if not is_corrected(name, line)] == []
-    assert run.fingerprint == then["fingerprint"] or is_corrected(name, "fingerprint")
+    assert [line for line in changed if not is_corrected(name, line, "runs")] == []
+    assert run.fingerprint == then["fingerprint"] or is_corrected(name, "fingerprint", "runs")
 
 
 @pytest.mark.parametrize(("kind", "row"), [("runs", ()), ("sweeps", (0, 0))])

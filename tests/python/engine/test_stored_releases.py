@@ -18,6 +18,7 @@ import pytest
 
 import distlab as dl
 from distlab._base.release import RELEASE
+from distlab._outputs.design_parameters import fit_design
 from distlab._stored import releases
 
 STORED = Path(__file__).resolve().parents[2] / "stored"
@@ -147,7 +148,8 @@ def test_code_that_0_5_0_has_pickled_runs_again(stored: Path, name: str) -> None
 
 def test_a_design_of_0_5_0_still_has_the_defaults_of_the_test_bed(stored: Path) -> None:
     run = dl.load(stored / "0.5.0" / "results" / "design.npz")
-    assert run.design_defaults()["pipeline"] == 4096 and "Defaults of the test bed" in str(run)
+    assert fit_design(run, 0).others["pipeline"] == 4096  # and not 8, which Raft had then when it ran alone
+    assert run.replay().fingerprint == run.fingerprint
 
 
 @each_release
@@ -201,6 +203,7 @@ def test_the_parameters_of_a_run_are_accepted_with_every_kind_of_cell() -> None:
     assert again.provenance == run.provenance and again.array.tobytes() == run.array.tobytes()
 
 
+@pytest.mark.usefixtures("uncorrected_station")
 @pytest.mark.parametrize("name", [*release_calls.SWEEPS, "half"])
 def test_a_checkpoint_of_0_5_0_resumes(stored: Path, name: str, tmp_path: Path) -> None:
     sweep = release_calls.SWEEPS.get(name, release_calls.sweep_station)
@@ -210,7 +213,9 @@ def test_a_checkpoint_of_0_5_0_resumes(stored: Path, name: str, tmp_path: Path) 
     resumed = sweep(checkpoint=path)
     finished = before.points * before.reps - unfinished
     assert finished > 0 and resumed.reused == (0 if name in CORRECTED_SWEEPS else finished)
-    assert resumed.array.tobytes() == sweep().array.tobytes()
+    fresh = sweep().array
+    for column in set(fresh.dtype.names) - set(resumed.unrecorded):
+        assert resumed.array[column].tobytes() == fresh[column].tobytes(), column
 
 
 @each_release
@@ -239,6 +244,7 @@ def test_a_study_finds_its_files_and_they_say_what_they_said(
     assert sorted(folder.iterdir()) == files
 
 
+@pytest.mark.usefixtures("uncorrected_station")
 @pytest.mark.parametrize("name", release_calls.STUDIES)
 def test_a_killed_study_of_0_5_0_runs_only_what_it_lacks(stored: Path, name: str, tmp_path: Path) -> None:
     pytest.importorskip("scipy")

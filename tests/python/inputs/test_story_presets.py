@@ -19,6 +19,7 @@ REFERENCE = Path(__file__).resolve().parents[3] / "docs" / "reference"
 # For each story, a test of a run that has its problem.
 SYMPTOMS = {
     "ambiguous_timeouts": lambda run: 0 < run.executed_given_timeout < 1,
+    "blocking_raft": lambda run: run.throughput < 1 / 0.009 + 10,
     "broken_traces": lambda run: run.intact_ratio < 1,
     "conflicting_commands": lambda run: run.conflicts > 0 and run.success_ratio == 1,
     "conflicting_sites": lambda run: run.lag_max > 30,
@@ -33,9 +34,16 @@ SYMPTOMS = {
     "region_loss": lambda run: run.downtime > 0,
     "retried_transactions": lambda run: run.aborts > 0 and run.success_ratio > 0.99,
     "series_churn": lambda run: run.head_series > 1.5 * run.active_series,
+    "slow_replay": lambda run: run.stale_fraction > 0,
     "slow_server": lambda run: run.true_quantile > 0.1,
     "unreliable_pipeline": lambda run: run.crashes > 0,
+    "unretried_quorums": lambda run: run.success_ratio < 0.99,
     "vetoed_commits": lambda run: run.aborts > 0,
+}
+# These stories are about a design, whose problem needs a load or a fault. The plain call gets that too.
+OCCASIONS = {
+    "blocking_raft": {"fsync": "9ms", "client_rate": 300, "read_fraction": 0, "duration": 3},
+    "unretried_quorums": {"faults": "kind=crash, node=0, at=2s, lasts=2s", "duration": 5},
 }
 
 
@@ -45,8 +53,9 @@ def one_line(text):
 
 @pytest.mark.parametrize("name", STORIES)
 def test_a_story_shows_its_problem_and_the_plain_call_does_not(name):
+    settings = OCCASIONS.get(name, {}) | {"seed": 1}
     with notices.recording(silent=True):
-        told, plain = dl.run(dl.preset(name), seed=1), dl.run(STORIES[name].model, seed=1)
+        told, plain = dl.run(dl.preset(name), **settings), dl.run(STORIES[name].model, **settings)
     assert SYMPTOMS[name](told) and not SYMPTOMS[name](plain)
     assert "unused" not in [warning.code for warning in told.warnings]
 
@@ -76,6 +85,7 @@ def test_the_command_line_describes_a_story_and_runs_it(name, capsys):
     story = STORIES[name]
     assert cli.main(["run", story.model, "--help"]) == 0
     assert f"{name}:{story.text[:-1]}".replace(" ", "") in "".join(capsys.readouterr().out.split())
-    cli.main(["run", story.model, "--preset", name, "--seed", "1", "--format", "csv"])
+    settings = [f"{parameter}={value}" for parameter, value in OCCASIONS.get(name, {}).items()]
+    cli.main(["run", story.model, *settings, "--preset", name, "--seed", "1", "--format", "csv"])
     rows = csv.DictReader(capsys.readouterr().out.splitlines())
     assert SYMPTOMS[name](SimpleNamespace(**{row["column"]: float(row["value"] or "nan") for row in rows}))

@@ -33,6 +33,7 @@ def leaders(model, means, error=0.0):
         differs=lambda name: abs(sides(name)[1] - sides(name)[0]) > 1.96 * error,
         difference=lambda name: {"n": np.array([1000]), "se": np.array([error])},
         _settings=list,
+        _sides_with_failures=lambda name: None,
     )
     return [change.column.name for change in leading.changes(comparison)]
 

@@ -185,9 +185,10 @@ def test_what_a_lesson_expects_is_stored_but_not_shown(grid):
 )
 def test_json_has_the_warnings_about_its_arguments(command, capsys):
     name, *options = shlex.split(command)
-    cli.main([name, STATION, "service=500", "jobs=20", *options, "--format", "json"])
+    single_pulse = ["profile=pulse", "period=10ms"]
+    cli.main([name, STATION, *single_pulse, "jobs=20", *options, "--format", "json"])
     records = json.loads(capsys.readouterr().out)["warnings"]
-    assert [record["subject"] for record in records if record["code"] == "input"] == ["service"]
+    assert [record["subject"] for record in records if record["code"] == "input"] == ["period"]
 
 
 @pytest.mark.parametrize("name", ["model", "seed", "mutant", "origin", "tables"])

@@ -24,7 +24,12 @@ def test_a_result_of_0_3_0_tells_of_overload_and_keeps_its_sentences(form):
     assert list_codes(sweep) == [("overload", (1,)), ("other", ())]
     assert list_codes(run) == [("overload", ()), ("other", ())]
     assert "comes too late" in run.remarks[1]
-    assert sweep.array[1, 0].tobytes() == run.array.tobytes() == run.replay().array.tobytes()
+    assert sweep.array[1, 0].tobytes() == run.array.tobytes()
+    with pytest.warns(dl.DistlabWarning, match="differs from the saved one: queue_length_mean"):
+        again = run.replay()
+    # Under overload, that release included the time after the last arrival in these means.
+    differing = [name for name in run.array.dtype.names if again.array[name] != run.array[name]]
+    assert set(differing) - set(run.unrecorded) == {"queue_length_mean", "in_system_mean"}
 
 
 @pytest.mark.filterwarnings("error")

@@ -40,6 +40,7 @@ def test_a_comparison() -> None:
     assert compared._b["verdict_code"].tolist() == [[1, 1], [2, 2]] and compared._a["linearizable"].all()
 
 
+@pytest.mark.may_warn("outdated")  # no release wrote this file, so its component gets no former defaults
 def test_a_system_and_its_component(tmp_path: Path) -> None:
     run = dl.load(FOLDER / "system.npz")
     run.save(tmp_path / "again.npz")
@@ -76,4 +77,4 @@ def test_results_from_before_the_share_get_it() -> None:
 
 def test_a_stored_zero_still_means_no_limit() -> None:
     assert restore_setup("queueing.station(capacity=0)", "0.5.0") == "queueing.station(capacity=none)"
-    assert restore_setup("consensus.raft(clients=0)", "0.5.0") == "consensus.raft(clients=0)"
+    assert restore_setup("consensus.raft(clients=0)", "0.5.0").endswith(", clients=0)")

@@ -14,11 +14,26 @@ from stored_texts import RECORDED, open_link, open_scene_link, recorder
 
 pytestmark = pytest.mark.filterwarnings("ignore::distlab.DistlabWarning")  # the runs are too short
 
+# These runs now follow what is open at their end (see upgrading.md). That adds events, or corrects metrics.
+GO_ON = {
+    "caching.tier",
+    "consensus.coordination_service",
+    "replication.leader_follower_store",
+    "replication.multi_region",
+}
+CORRECTED = {
+    "consensus.coordination_service": ("acquire_latency",),
+    "replication.causal_store": ("held_back", "visibility"),
+    "transactions.atomic_commit": ("throughput", "in_doubt"),
+}
+
 
 def assert_same_result(run, recorded):
-    assert run.fingerprint == recorded["fingerprint"]
-    today = {name: float(run["verdict_code" if name == "verdict" else name]) for name in recorded["metrics"]}
-    assert today == pytest.approx(recorded["metrics"])
+    assert (run.fingerprint == recorded["fingerprint"]) == (run.model.name not in GO_ON)
+    corrected = CORRECTED.get(run.model.name, ())
+    then = {name: value for name, value in recorded["metrics"].items() if not name.startswith(corrected)}
+    today = {name: float(run["verdict_code" if name == "verdict" else name]) for name in then}
+    assert today == pytest.approx(then)
 
 
 @pytest.mark.parametrize("recorded", RECORDED["lines"], ids=lambda recorded: recorded["line"].split()[2])

@@ -120,6 +120,13 @@ def fit_finds_k(s):
     return is_near(dl.fit(s.model, data, vary={"k": (1, 9.5)}, reps=8, **HERE).settings["k"], 4.5)
 
 
+def solve_finds_the_crossing(subject):
+    """The subject draws random numbers, so runs that agree on y do not prove that all would."""
+    with pytest.warns(dl.DistlabWarning, match="All 10 runs have the same value"):
+        found = dl.solve(subject.model, vary="k", between=(0.1, 0.9), column="y", target=1.5, **HERE)
+    return is_near(found.value, 0.75)
+
+
 def whatif_gives_the_difference(s):
     result = dl.whatif({"model": s.model, "variants": {"more": {"k": 4.5}}}, metrics=["y"], reps=2)
     return ys(result.sweep) == [4, 9]
@@ -144,9 +151,7 @@ FUNCTIONS = {
     "compare": lambda s: dl.compare(s.sweep.sel(k=1), s.sweep.sel(k=3)).table("y")[0]["difference"] == 4,
     "setup": Refused(lambda s: dl.setup(s.model), "cannot hold a function or a cluster"),
     "whatif": whatif_gives_the_difference,
-    "solve": lambda s: is_near(
-        dl.solve(s.model, vary="k", between=(0.1, 0.9), column="y", target=1.5, **HERE).value, 0.75
-    ),
+    "solve": solve_finds_the_crossing,
     "sensitivity": sensitivity_ranks_k_first,
     "optimise": lambda s: (
         dl.optimise(s.model, vary={"k": (1, 9)}, cost="k", goals="y >= 7", **HERE).cost == 4
@@ -248,7 +253,7 @@ COMMANDS = {
     ),
     "optimise": ("MODEL --vary k=1:9 --cost k --goal y>=7 --executor threads", "at a cost of 4"),
     "fit": ("MODEL data.csv --vary k=1:9.5 --reps 8 --executor threads", r"k +4"),
-    "whatif": ("base.toml --model MODEL --metrics y --reps 2", r"y +6 +9 +3"),
+    "whatif": ("base.toml --model MODEL --metrics y --reps 2", r"y +6\.0 ± \S+ +9\.0 ± \S+ +3\.0 ±"),
     "gate": Refused("MODEL", "takes no function or cluster"),
     "replay": ("saved.npz --model MODEL --point 1 --rep 2", "the same result"),
     "replay a line": ("MODEL k=4 seed=7 rep=1", r"\ny +8 "),

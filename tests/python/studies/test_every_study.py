@@ -117,7 +117,9 @@ def test_solve_varies_what_a_preset_sets(capsys: pytest.CaptureFixture[str]) -> 
 def test_solve_keeps_the_shape_of_a_presets_distribution() -> None:
     preset = dl.preset("retry_storm", service="constant(1ms)", topology="name=api", faults=None, jobs=50)
     asked = {"between": ("1ms", "9ms"), "column": "latency_p99", "target": "5ms", "arrival_rate": 1}
-    assert dl.solve(preset, vary="service", **asked).value == pytest.approx(0.005, rel=0.01)
+    with pytest.warns(dl.DistlabWarning, match="do not limit service.mean from below"):  # a request may wait
+        found = dl.solve(preset, vary="service", **asked)
+    assert found.value == pytest.approx(0.005, rel=0.01)
 
 
 class Echo(dl.Node):

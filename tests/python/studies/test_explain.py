@@ -56,7 +56,7 @@ def test_a_finding_can_be_pasted_and_agrees_with_the_closed_form():
 
 SLOW_DISK = {"nodes": 3, "election_timeout": "1s", "duration": "30s"}
 GUILTY = {
-    "election_spread": ("consensus.raft", SLOW_DISK | {"fsync": "600ms"}),
+    "election_spread": ("consensus.raft", SLOW_DISK | {"fsync": "600ms", "cold_start": True}),
     "storage": ("consensus.raft", SLOW_DISK | {"election_spread": "1s", "fsync": "300ms"}),
     "producer_backoff": ("messaging.partitioned_log", {"produce_errors": 0.05}),
 }

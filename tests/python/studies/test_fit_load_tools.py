@@ -288,9 +288,9 @@ def test_a_range_of_prometheus_counts_as_a_whole():
     assert found.source.count == 17 and found.quantile(6 / 17) == pytest.approx(1, abs=0.001)
 
 
-def test_from_csv_warns_of_mixed_metrics():
+def test_from_csv_refuses_mixed_metrics():
     head = text("k6_ramp.csv")[:9000].rpartition("\n")[0]
-    with pytest.warns(dl.DistlabWarning, match="where={'metric_name': 'http_req_duration'}"):
+    with pytest.raises(ValueError, match="where={'metric_name': 'http_req_duration'}"):
         dl.empirical.from_csv(head, "metric_value", unit="ms")
 
 

@@ -87,5 +87,5 @@ def test_a_slider_starts_at_a_value_with_a_unit():
     axes = {"drift": [10, 100], "rtt": ["1ms", "2ms", "9ms"]}
     figure = Figure("clocks.physical", [], axes, "drift", None, {"rtt": "9ms"})
     assert figure.at == {"rtt": 2}
-    with pytest.warns(dl.DistlabWarning, match="start: rtt = .* is not among its values"):
-        assert Figure("clocks.physical", [], axes, "drift", None, {"rtt": "3ms"}).at == {"rtt": 0}
+    with pytest.raises(ValueError, match="start: rtt = .* is not among its values"):
+        Figure("clocks.physical", [], axes, "drift", None, {"rtt": "3ms"})

@@ -210,9 +210,11 @@ def test_a_deadlock_on_the_way_to_the_level_is_an_error() -> None:
         dl.rare(NETWORK, **network, level="db.in_system", reaches=2, threads=1)
 
 
-@pytest.mark.parametrize("name", ["clients", "jobs"])
-def test_settings_without_effect_are_refused(name: str) -> None:
-    with pytest.raises(ValueError, match=f"{name} has no effect"):
+@pytest.mark.parametrize(
+    ("name", "words"), [("clients", "cannot be estimated with clients"), ("jobs", "jobs has no effect")]
+)
+def test_settings_that_cannot_apply_are_refused(name: str, words: str) -> None:
+    with pytest.raises(ValueError, match=words):
         dl.rare(STATION, **QUEUE, **{name: 3}, reaches=3)
 
 

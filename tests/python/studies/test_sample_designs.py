@@ -57,9 +57,8 @@ def test_the_mean_over_a_sample_is_the_integral(sampler, error):
     assert found == pytest.approx(corners / (40 * 100), rel=error)
 
 
-def test_another_count_of_sobol_points_warns_and_is_kept():
-    with pytest.warns(dl.DistlabWarning, match="use 64 or 128 points"):
-        points = unit_square(points=100)
+def test_another_count_of_sobol_points_is_kept():
+    points = unit_square(points=100)
     assert np.array_equal(points, unit_square(points=128)[:100])
     assert not np.array_equal(points, unit_square(points=128, seed=2)[:100])
 

@@ -106,7 +106,7 @@ def test_the_advice_for_an_undecided_assert():
         ("wait < 3s", (2, 1, NAN), {"endless": True}, "so it has no interval"),
         ("wait < 3s", (2, 1, INF), {}, "is open; reps=16 should decide it"),
         ("wait < 3 * base", (2, 1, INF), {}, "told from 0; reps=16 should decide it"),
-        ("wait < 3s", (2, 1, 2.5), {"heavy": "service"}, "above the interval; reps=20 may decide it"),
+        ("wait < 3s", (2, 1, INF), {"has_unbounded_tail": True}, "give its Pareto tail a `high`"),
         ("wait < 3s", (2, 1, 2.5), {"drift": rule.Drift("wait", 0)}, "longer runs may decide it"),
         ("wait < 3s", (2, 1, 2.5), {"drift": rule.Drift("wait", 1)}, "unless it grows without end"),
         ("latency_p50 < 3s", (2, 1, INF), {"samples": 199}, "for this quantile; reps=16 should decide it"),

@@ -168,7 +168,7 @@ def test_the_command_asks_about_a_service(write, tmp_path, capsys):
         ("workers = 0", "line 9: services.web: workers = 0 is outside"),
         ('timeout = "2 apples"', "line 9: services.web: timeout"),
         ("balancer = 1", "line 9: services.web: balancer must be"),
-        ('min_replicas = 200\nautoscaler = "target"', "line 9: services.web: .*min_replicas"),
+        ('min_replicas = 9\nmax_replicas = 5\nautoscaler = "target"', "line 9: services.web: .*min_replicas"),
         ("workers =\xa02", r"this is no TOML: .*line 9.*workers =\\xa02"),
         ("retries = 2", "line 9: .*use max_attempts"),
         ("arrival_rate = 2", "line 9: .*whole graph"),
