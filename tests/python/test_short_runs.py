@@ -1,4 +1,4 @@
-"""A chosen length that is short against a model's timers warns, and the length that the warning names suffices."""
+"""A chosen length that is short against a model's timers warns, and the warning names one that suffices."""
 
 import re
 

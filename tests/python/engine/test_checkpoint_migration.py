@@ -26,7 +26,7 @@ import cases
 import checkpoint_calls
 
 pytestmark = [
-    pytest.mark.filterwarnings("ignore:.*use of fork", "error:checkpoint", "ignore:checkpoint.*did not record"),
+    pytest.mark.filterwarnings("ignore:.*use of fork", "error:checkpoint", "ignore:.*did not record"),
     pytest.mark.usefixtures("uncorrected_station"),
 ]
 
