@@ -18,6 +18,7 @@ import pytest
 
 import distlab as dl
 from distlab._base.release import RELEASE
+from distlab._outputs.design_parameters import fit_design
 from distlab._stored import releases
 
 STORED = Path(__file__).resolve().parents[2] / "stored"
@@ -147,7 +148,8 @@ def test_code_that_0_5_0_has_pickled_runs_again(stored: Path, name: str) -> None
 
 def test_a_design_of_0_5_0_still_has_the_defaults_of_the_test_bed(stored: Path) -> None:
     run = dl.load(stored / "0.5.0" / "results" / "design.npz")
-    assert run.design_defaults()["pipeline"] == 4096 and "Defaults of the test bed" in str(run)
+    assert fit_design(run, 0).others["pipeline"] == 4096  # and not 8, which Raft had then when it ran alone
+    assert run.replay().fingerprint == run.fingerprint
 
 
 @each_release
@@ -156,11 +158,15 @@ def test_a_pickled_study_opens_after_defaults_have_changed(
 ) -> None:
     pytest.importorskip("scipy")
     old = [("queueing.station", "warmup_fraction", "0.3"), ("queueing.analytic", "servers", "2")]
+    old += [("queueing.analytic", "system", "mmc")]  # no release could run M/M/1 with two servers
     monkeypatch.setattr(releases, "CHANGES", [releases.Change(RELEASE, *row) for row in old])
     for path in (stored / release / "pickles").iterdir():
         thing = pickle.loads(path.read_bytes())
         if path.stem == "fit":
             assert thing.settings["servers"] == "2"
+            two_servers = pytest.approx(1 / (100 * (1 - 0.25**2)))  # the mean time of M/M/2 at a load of 0.25
+            assert dl.run(thing.model, **thing.settings, arrival_rate=50).latency_mean == two_servers
+            assert thing.predict(arrival_rate=50)["latency_mean"].value == two_servers
         if path.stem == "optimum":
             assert thing.settings["warmup_fraction"] == "0.3"
 
@@ -197,6 +203,7 @@ def test_the_parameters_of_a_run_are_accepted_with_every_kind_of_cell() -> None:
     assert again.provenance == run.provenance and again.array.tobytes() == run.array.tobytes()
 
 
+@pytest.mark.usefixtures("uncorrected_station")
 @pytest.mark.parametrize("name", [*release_calls.SWEEPS, "half"])
 def test_a_checkpoint_of_0_5_0_resumes(stored: Path, name: str, tmp_path: Path) -> None:
     sweep = release_calls.SWEEPS.get(name, release_calls.sweep_station)
@@ -206,7 +213,9 @@ def test_a_checkpoint_of_0_5_0_resumes(stored: Path, name: str, tmp_path: Path) 
     resumed = sweep(checkpoint=path)
     finished = before.points * before.reps - unfinished
     assert finished > 0 and resumed.reused == (0 if name in CORRECTED_SWEEPS else finished)
-    assert resumed.array.tobytes() == sweep().array.tobytes()
+    fresh = sweep().array
+    for column in set(fresh.dtype.names) - set(resumed.unrecorded):
+        assert resumed.array[column].tobytes() == fresh[column].tobytes(), column
 
 
 @each_release
@@ -235,6 +244,7 @@ def test_a_study_finds_its_files_and_they_say_what_they_said(
     assert sorted(folder.iterdir()) == files
 
 
+@pytest.mark.usefixtures("uncorrected_station")
 @pytest.mark.parametrize("name", release_calls.STUDIES)
 def test_a_killed_study_of_0_5_0_runs_only_what_it_lacks(stored: Path, name: str, tmp_path: Path) -> None:
     pytest.importorskip("scipy")
