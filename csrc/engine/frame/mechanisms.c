@@ -409,7 +409,7 @@ static void settle_cells(survey *s, const dlab_field *parameter)
 
 int dlab_mechanisms_settle(const dlab_call *call, dlab_error *err)
 {
-    survey s = { .call = call, .unchecked = *call->model, .memory.budget = (size_t)1 << 32, .err = err };
+    survey s = { .call = call, .unchecked = *call->model, .memory.budget = UINT32_MAX, .err = err };
     s.unchecked.check = NULL;
     s.arena.memory = &s.memory;
     s.trial.params = call->params;
