@@ -217,3 +217,15 @@ def test_tables_have_the_verdict_and_programs_the_code_too(capsys: pytest.Captur
     main(["sweep", "lab.schedule_explorer", "--reps=2", "--format=json"])
     (point,) = json.loads(capsys.readouterr().out)["points"]
     assert (point["is_safe"], point["verdict"], point["verdict_name"]) == (1, 1, "yes")
+
+
+def test_a_cluster_with_nothing_to_check_is_not_valid() -> None:
+    class Idle(dl.Node):
+        pass
+
+    cluster = dl.Cluster([Idle], duration=0.1)
+    run = cluster.run()
+    assert run.valid is None and not run and run.verdict == "nothing was checked"
+    sweep = cluster.sweep(reps=2)
+    assert sweep["is_valid"] == 0 and sweep["violated"] == 0
+    assert cluster.replace(invariants=[lambda nodes: True]).run().valid is True

@@ -104,7 +104,7 @@ def test_a_generator_of_a_crashed_node_cannot_act_when_it_is_freed():
 
     gc.collect(1)  # so that the node is still young when it restarts
     run = dl.Cluster([Haunted], faults=dl.fault("crash", node=0, at=1, lasts=1)).run()
-    assert run.valid and run.messages == 0
+    assert run.broken is None and run.messages == 0
 
 
 def test_a_pickle_has_snapshots_of_what_cannot_be_pickled():

@@ -60,7 +60,7 @@ def test_a_run_has_each_kind_of_result_as_its_trace_counts_them():
     assert run["round_trip_mean"] == pytest.approx(0.02)
     assert run["done_at"] == run.stopped_at == pytest.approx(ping_times[-1] + 0.02)
     assert run.tables["tries"]["time"] == pytest.approx(ping_times)
-    assert "it stops the run" in run.trace.text() and run.valid and "stopped at" in run.verdict
+    assert "it stops the run" in run.trace.text() and run.broken is None and "stopped at" in run.verdict
     assert np.isnan(PINGS.run(loss=1, duration=0.5)["done_at"])
 
 

@@ -218,6 +218,8 @@ int dlab_hosted_conclude(dlab_hosted *hosted, int broken, bool checks)
         if (is_stopped) allow_for_stop(hosted, verdict);
         if (hosted->run != NULL) allow_for_timers(hosted, verdict);
         outcome->history = &hosted->workload_run.history;
+    } else if (hosted->host_invariants == 0 && hosted->agreement.first.count == 0) {
+        dlab_workload_run_unknown(verdict, "Nothing was checked: there is no workload and no invariant.");
     }
     if (broken >= 0 && verdict->valid)
         (void)snprintf(verdict->why, sizeof verdict->why, "The invariant %.200s was violated.",
