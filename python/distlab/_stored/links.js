@@ -20,7 +20,7 @@ const OLD_PACE = /\bclient_rate\b/g;
  * @typedef {object} ReleaseTable
  * @property {{release: string, model: string, name: string, before: string, places: string[]}[]} changes
  * @property {{model: string, name: string, place: string, text: string | null}[]} holders
- * @property {string[]} zeros the parameters that refuse 0, as "model.name"
+ * @property {string[]} zeros what refuses 0, as "model.name" or "model.table.column"
  */
 /** @typedef {(model: string, settings: Assignment[]) => Promise<string[] | null>} IdleFinder */
 
@@ -169,13 +169,15 @@ export class OldDefaults {
     const prefix = `${name.replace(/\+$/, "")}.`;
     const cells = [...defaults].filter(([cell]) => cell.startsWith(prefix));
     const hasModels = holders.some((holder) => holder.name.startsWith(prefix));
+    const hasZeros = [...this.zeros].some((zero) => zero.startsWith(`${model}.${prefix}`));
     const rows = splitPieces(text, ";").map(parseAssignments);
-    if ((cells.length === 0 && !hasModels) || !rows.every((row) => row !== null)) return text;
+    if ((cells.length === 0 && !hasModels && !hasZeros) || !rows.every((row) => row !== null)) return text;
 
     const written = [];
     for (const row of rows) {
       const whole = new Map(cells.map(([cell, old]) => [cell.slice(prefix.length), old]));
-      for (const [column, cell] of row) whole.set(column, cell);
+      for (const [column, cell] of row)
+        whole.set(column, this.zeros.has(`${model}.${prefix}${column}`) && ZERO.test(cell) ? "none" : cell);
       for (const [column, cell] of whole)
         if (holders.some((holder) => holder.name === prefix + column))
           whole.set(column, await this.restoreSetup(cell, "component"));

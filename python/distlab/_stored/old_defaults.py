@@ -114,7 +114,7 @@ def describe_for_pages() -> JsonObject:
         for model in (models() if changes else ())
         for name, field in list_holders(model).items()
     ]
-    zeros = [f"{model.name}.{f.name}" for model in models() for f in model.fields if f.refuses_zero]
+    zeros = [f"{model.name}.{name}" for model in models() for name in _list_zeros(model)]
     return {"changes": changes, "holders": holders, "zeros": zeros}
 
 
@@ -125,6 +125,15 @@ def list_holders(model: Model) -> dict[str, Field]:
         columns = field.table.columns if field.type == "table" else ()
         holders |= {f"{field.name}.{column.name}": column for column in columns if column.holds_model}
     return holders
+
+
+def _list_zeros(model: Model) -> list[str]:
+    """Return the parameters and the columns, as "table.column", that refuse 0."""
+    names = [field.name for field in model.fields if field.refuses_zero]
+    for field in model.fields:
+        columns = field.table.columns if field.type == "table" else ()
+        names += [f"{field.name}.{column.name}" for column in columns if column.refuses_zero]
+    return names
 
 
 def _list_places(change: Change) -> tuple[str, ...]:
@@ -161,7 +170,8 @@ def _leave_out(settings: Settings, names: Collection[str]) -> Settings:
 
 def _restore_value(model: Model, name: str, text: str, release: str, defaults: Mapping[str, str]) -> str:
     """Restore the defaults within a value: those of an inner model, and those of the cells of a table."""
-    if name in model.fields and model.field(name).refuses_zero and re.fullmatch(ZERO, text):
+    zeros = _list_zeros(model)
+    if name in zeros and re.fullmatch(ZERO, text):
         return "none"
     holders = list_holders(model)
     name = name.removesuffix("+")
@@ -171,13 +181,15 @@ def _restore_value(model: Model, name: str, text: str, release: str, defaults: M
         return restore_setup(text, release, COMPONENT)
     cells = _select_columns(defaults, name)
     model_columns = _select_columns(dict.fromkeys(holders, ""), name)
-    if not cells and not model_columns:
+    zero_columns = _select_columns(dict.fromkeys(zeros, ""), name)
+    if not cells and not model_columns and not zero_columns:
         return text
 
     def restore_row(row: JsonObject) -> JsonObject:
         inner = {column: row[column] for column in model_columns if isinstance(row.get(column), str)}
         inner = {column: restore_setup(cell, release, COMPONENT) for column, cell in inner.items()}
-        return cells | row | inner
+        nones = {column: "none" for column in zero_columns if re.fullmatch(ZERO, str(row.get(column)))}
+        return cells | row | inner | nones
 
     with suppress(ValueError, TypeError, AttributeError):  # the reader of the text reports its mistakes
         if text.startswith("["):

@@ -6,6 +6,7 @@ import pickle
 import shutil
 from pathlib import Path
 from typing import Any
+from urllib.parse import quote
 
 import numpy as np
 import pytest
@@ -14,6 +15,7 @@ import distlab as dl
 from distlab._base.structs import packed
 from distlab._stored.old_defaults import restore_setup
 from making import ROOT
+from stored_texts import open_link
 
 FOLDER = ROOT / "tests/stored/verdict_codes"
 WORDS = ["yes", "no", "unknown"]  # of the three points of each sweep; see make.py in that folder
@@ -72,6 +74,12 @@ def test_results_from_before_the_share_get_it() -> None:
     a, b, *points = map(as_before, (state["_a"], state["_b"], *state["_points"]))
     compared.__setstate__(state | {"_a": a, "_b": b, "_points": tuple(points)})
     assert compared.difference("is_linearizable")["mean"].tolist() == [-1, -1]
+
+
+def test_a_stored_zero_in_a_cell_still_means_no_limit() -> None:
+    model, old, meant = "queueing.network", "servers=0; servers=10", "servers=none; servers=10"
+    assert restore_setup(f"{model}(stations=({old}))", "0.5.0") == f"{model}(stations=({meant}))"
+    assert open_link(f"#v=2&model={model}&.stations={quote(old)}")["set"]["stations"] == meant
 
 
 def test_a_stored_zero_still_means_no_limit() -> None:
