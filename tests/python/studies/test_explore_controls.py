@@ -7,6 +7,7 @@ from types import SimpleNamespace
 import pytest
 
 import transcripts
+from distlab._live import catalogue
 from distlab._studies.explore import views
 from distlab._studies.explore.explorer import Explorer
 from distlab._studies.explore.latest import Latest
@@ -129,6 +130,18 @@ def test_controls_read_the_texts_of_the_panel():
 
 
 @pytest.mark.desktop
+@pytest.mark.parametrize(("checked", "share", "word"), [(True, "1.0", "yes"), (False, "NaN", "unknown")])
+def test_the_panel_gets_a_number_for_each_of_its_rows(checked, share, word):
+    explorer = explore("consensus.raft", duration=2, check_history=checked)
+    send(explorer, view="numbers")
+    columns = catalogue.entry(explorer.model)["columns"]
+    columns = {column["name"]: column for column in columns if not column.get("repeated")}
+    (row,) = json.loads(explorer.box.shown)["rows"]["now"]
+    means = {name: estimate["mean"] for name, estimate in zip(columns, row, strict=True)}
+    assert means["is_linearizable"] == share
+    assert columns["verdict_code"]["names"][int(float(means["verdict_code"]))] == word
+
+
 def test_widgets_and_controls_follow_each_other():
     controls = explore(GRAPH, workers=[2, 8], loss=(0, 0.5), deadline=(0.01, 1000), crowd=(0, 9)).controls
     for name, kind, values_by_shown in [

@@ -147,9 +147,13 @@ def estimates(sweep: Sweep, name: str, factor: float = 1) -> list[JsonObject]:
     """A column at each point, as the Estimate of `core.js`, with a note where it leaves out failures."""
     if sweep.column(name).choices:  # codes have no mean
         each = sweep._singles(name).reshape(sweep.points, -1).astype(float).tolist()
-        return [{"mean": one[0], "low": min(one), "high": max(one), "theory": math.nan} for one in each]
+        shared = [one[0] if min(one) == max(one) else math.nan for one in each]
+        return [{"mean": code, "low": code, "high": code, "theory": math.nan} for code in shared]
     stats, found = sweep.stats(name), quantity.of_column(sweep, name)
     numbers = {key: np.ravel(stats[key]) for key in ("mean", "low", "high")}
+    if sweep.column(name).is_verdict:  # 0 % would read as refuted where no run has decided it
+        is_undecided = np.isnan(np.ravel(share_of_decided(sweep, sweep.column(name))))
+        numbers = {key: np.where(is_undecided, np.nan, values) for key, values in numbers.items()}
     numbers["theory"] = np.full(sweep.points, np.nan) if found.theory is None else np.ravel(found.theory)
     shares = np.zeros(sweep.points) if found.failed is None else np.ravel(found.failed)
     marks = format_marks(compute_marks(sweep.warnings, sweep.points))

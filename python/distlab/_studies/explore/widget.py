@@ -7,7 +7,6 @@ from typing import TYPE_CHECKING
 
 import traitlets
 
-from distlab._base import codes
 from distlab._diagnostics import unused
 from distlab._live import parts
 from distlab._markup import look
@@ -51,7 +50,7 @@ def _numbers(answer: Answer) -> JsonObject:
     state = answer.request.state
     names, notes = [state["y"]], []
     if state["view"] == "numbers":
-        names = [c.name for c in now.model.columns if c.part != "se" and not codes.is_repeated(c)]
+        names = [c.name for c in now.model.columns if c.part != "se" and not (c.choices and c.is_verdict)]
         notes = views.footnotes(now, names)
     rows = {curve: _rows(sweep, names) for curve, sweep in answer.sweeps.items()}
     idle = unused.never_applying(now.model, now.data.rows, now.data.pool)
