@@ -167,10 +167,35 @@ static bool copy_metric(const dlab_services_graph_components_row *row, const dla
     return true;
 }
 
+static const dlab_interval no_value = { .mean = NAN, .low = NAN, .high = NAN };
+
+/* Whether this is the share of a verdict that this run has not decided. If no run has, a page shows no value,
+ * because 0 % would read as refuted. */
+static bool is_undecided(const dlab_field *f, const void *row)
+{
+    if (!f->is_verdict || f->type != DLAB_RATIO) return false;
+    dlab_ratio share;
+    memcpy(&share, (const char *)row + f->offset, sizeof share);
+    return share.den == 0;
+}
+
+/* A column of the model, merged over the repetitions of a point. */
+static dlab_interval whole_interval(dlab_study *s, size_t point, const char *name)
+{
+    const dlab_interval merged = dlab_study_interval(s, point, name);
+    dlab_column c;
+    if (merged.mean != 0 || dlab_column_find(&s->plan->metrics, name, "", &c, NULL)) return merged;
+    for (size_t rep = 0; rep < s->reps; rep++) {
+        const char *row = (const char *)s->sweep.metrics + (point * s->reps + rep) * s->model->metrics_size;
+        if (!is_undecided(&s->plan->metrics.fields[c.field], row)) return merged;
+    }
+    return no_value;
+}
+
 /* A column of a service or a component, merged over the repetitions of a point. */
 static dlab_interval part_interval(dlab_study *s, size_t point, const source *from)
 {
-    dlab_interval out = { .mean = NAN, .low = NAN, .high = NAN };
+    dlab_interval out = no_value;
     const int t = dlab_model_output(s->model, from->table, &s->err);
     const dlab_model *inner =
         strcmp(from->table, "components") == 0 ? dlab_model_find(from->model, &s->err) : NULL;
@@ -181,7 +206,7 @@ static dlab_interval part_interval(dlab_study *s, size_t point, const source *fr
     const void **rows = calloc(s->reps, sizeof *rows);
     char *metrics = calloc(s->reps, size);
     dlab_column c;
-    size_t n = 0;
+    size_t n = 0, undecided = 0;
     if (layout == NULL || rows == NULL || metrics == NULL) {
         (void)dlab_fail(&s->err, DLAB_ENOMEM, "no memory");
         goto done;
@@ -198,6 +223,7 @@ static dlab_interval part_interval(dlab_study *s, size_t point, const source *fr
             char *own = metrics + rep * size;
             if (inner != NULL && !copy_metric((const void *)row, f, own + f->offset)) continue;
             rows[n++] = inner != NULL ? own : row;
+            undecided += is_undecided(f, rows[n - 1]);
             break;
         }
     }
@@ -205,7 +231,7 @@ static dlab_interval part_interval(dlab_study *s, size_t point, const source *fr
     const dlab_repetitions all = {
         .metrics = layout, .rows = rows, .n = n, .buckets = cells, .tail = dlab_study_tail(s, point)
     };
-    if (n > 0)
+    if (n > undecided)
         (void)dlab_column_merge_once(&c, &all, dlab_study_variation(s, point, NULL), s->confidence, &out,
                                      &s->err);
 done:
@@ -225,8 +251,7 @@ static int write_table(dlab_study *s, const request *r)
         for (int c = 0; c < r->count; c++, to += VALUES) {
             const source *from = &r->columns[c];
             const bool whole = *from->table == '\0';
-            const dlab_interval v =
-                whole ? dlab_study_interval(s, i, from->column) : part_interval(s, i, from);
+            const dlab_interval v = whole ? whole_interval(s, i, from->column) : part_interval(s, i, from);
             *errors++ = v.se;
             to[0] = v.mean;
             to[1] = v.low;

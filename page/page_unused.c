@@ -1,4 +1,5 @@
-/* Which parameters apply at no point of a request, so that a page can hide their controls. Nothing is run. */
+/* Which parameters apply at no point of a request, so that a page can hide their controls; and which lengths
+ * a call in Python must name to run as long as the page, which keeps those of its form. Nothing is run. */
 #include "page.h"
 
 #include <stdlib.h>
@@ -6,17 +7,50 @@
 
 #include "app/app.h"
 #include "engine/frame/condition.h"
+#include "engine/frame/lengths.h"
 
 typedef struct survey {
     const dlab_model *model;
-    void *row;
+    void *row, *kept, *fitted; /* the point; copies with the form's lengths, and with those of a call */
     dlab_layout params;
     dlab_tables tables;
     dlab_condition condition;
     bool applies[DLAB_FIELDS_MAX];
-    size_t valid; /* points so far */
+    bool chosen[DLAB_FIELDS_MAX], must_name[DLAB_FIELDS_MAX];
+    double lengths[DLAB_FIELDS_MAX]; /* of the parameters that a call must name */
+    size_t valid;                    /* points so far */
     dlab_error err;
 } survey;
+
+/* Copy the point to `row` and settle its lengths there. `derived` gets the parameters that were written. */
+static int settle_copy(survey *s, void *row, bool keeps_lengths, bool *derived)
+{
+    dlab_error why = { .code = DLAB_OK };
+    const dlab_call call = { .model = s->model,
+                             .params = &s->params,
+                             .rows = memcpy(row, s->row, s->model->params_size),
+                             .row_count = 1,
+                             .pool = dlab_tables_pool(&s->tables),
+                             .chosen = s->chosen,
+                             .catalogue = dlab_catalogue_with(NULL),
+                             .keeps_lengths = keeps_lengths,
+                             .derived = derived };
+    return dlab_lengths_settle(&call, &why);
+}
+
+/* Note the lengths that a call would derive otherwise than the form has them; false if there are no more. */
+static bool note_lengths(survey *s)
+{
+    bool derived[DLAB_FIELDS_MAX] = { false }, has_noted = false;
+    if (settle_copy(s, s->kept, true, derived) || settle_copy(s, s->fitted, false, derived)) return false;
+    for (int k = 0; k < s->params.count; k++) {
+        if (!derived[k] || s->must_name[k]) continue;
+        s->lengths[k] = dlab_field_number(&s->params.fields[k], s->kept);
+        if (s->lengths[k] == dlab_field_number(&s->params.fields[k], s->fitted)) continue;
+        s->chosen[k] = s->must_name[k] = has_noted = true;
+    }
+    return has_noted;
+}
 
 static void visit_point(survey *s)
 {
@@ -38,14 +72,18 @@ static void visit_point(survey *s)
                             dlab_condition_holds(&s->condition, 0, &situation);
     }
     dlab_ready_close(&ready);
+    /* Naming one length can move the other. */
+    while (why.code == DLAB_OK && note_lengths(s)) continue;
 }
 
 static int open_model(survey *s, const char *name)
 {
     s->model = dlab_model_find(name, &s->err);
     if (s->model == NULL) return s->err.code;
-    s->row = calloc(1, s->model->params_size);
+    s->row = calloc(3, s->model->params_size);
     if (s->row == NULL) return dlab_fail(&s->err, DLAB_ENOMEM, "no memory");
+    s->kept = (char *)s->row + s->model->params_size;
+    s->fitted = (char *)s->kept + s->model->params_size;
     return dlab_layout_init(&s->params, s->model->params, &s->err) ||
            dlab_params_default(s->model, s->row, &s->err);
 }
@@ -61,12 +99,14 @@ static void read_request(survey *s, char *at)
         const char *what = page_word(&line), *name = page_word(&line);
         const bool adds = strcmp(what, "add") == 0;
         if (!adds && strcmp(what, "set") != 0) continue;
+        dlab_mark_chosen(s->chosen, s->model, &s->params, name);
         if (dlab_set(s->model, s->row, name, line, &s->tables, &s->err) == DLAB_OK && adds) visit_point(s);
         has_axis |= adds;
     }
     if (!has_axis && s->err.code == DLAB_OK) visit_point(s);
 }
 
+/* The reply's first line has the unused parameters. Each further line has a length and its value. */
 int page_unused(void)
 {
     size_t size;
@@ -78,6 +118,8 @@ int page_unused(void)
     const bool known = s->err.code == DLAB_OK && s->valid > 0;
     for (int k = 0; known && k < s->params.count; k++)
         if (!s->applies[k]) dlab_append(&to, "%s ", s->params.names[k]);
+    for (int k = 0; known && k < s->params.count; k++)
+        if (s->must_name[k]) dlab_append(&to, "\n%s %.17g", s->params.names[k], s->lengths[k]);
     dlab_tables_free(&s->tables);
     free(s->row);
     free(s);

@@ -20,12 +20,13 @@ const REQUEST_STEPS = 2e9;
  * What worker.js answers. Each kind of request fills only its own members.
  * @typedef {{points: number, values: Float64Array, remark: string, took: number, rows: ArrayBuffer,
  *   count: number, bytes: ArrayBuffer, names: string[] | null, verdict: object,
- *   noScatter: boolean[], warnings?: string[]}} CoreAnswer
+ *   lengths: Record<string, string>, noScatter: boolean[], warnings?: string[]}} CoreAnswer
  */
 /**
- * A metric at one point. `warnings` lists the point's warning codes, such as "overload, guarantee".
+ * A metric at one point. `warnings` lists the point's warning codes, such as "overload, guarantee". `note`
+ * describes the failures that the value leaves out.
  * @typedef {{mean: number, low: number, high: number, theory: number, agree?: boolean,
- *   warnings?: string}} Estimate
+ *   warnings?: string, note?: string}} Estimate
  */
 /**
  * @typedef {{id: number, asker: unknown, kind: string, request: Uint8Array, columns: number, begun?: number,

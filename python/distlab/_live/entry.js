@@ -41,6 +41,10 @@ import { labelParts } from "./numbers.js";
  *   repeated?: boolean}} EntryColumn
  */
 /**
+ * The columns `times` leave out a share of the requests: the sum of `columns`, or 1 minus it if `good`.
+ * @typedef {{times: string[], columns: string[], good: boolean, what: string}} Omission
+ */
+/**
  * @typedef {object} Entry
  * @property {string} name
  * @property {string} title
@@ -53,6 +57,7 @@ import { labelParts } from "./numbers.js";
  * @property {string[]} essentials
  * @property {EntryField[]} fields
  * @property {EntryColumn[]} columns
+ * @property {Omission[]} [omissions]
  * @property {boolean} exact
  * @property {string} x
  * @property {number[]} xs
@@ -76,11 +81,12 @@ import { labelParts } from "./numbers.js";
  * A curve with sliders, as spec.py describes it.
  * @typedef {{model: string, exact: boolean, set: Record<string, string>, scene?: boolean, call?: string,
  *   x: {param: string, label: string, log: boolean, points: {at: number, text: string}[]}, y: EntryColumn,
+ *   omissions?: Omission[],
  *   sliders: {name?: string, label: string, start: number, positions: Position[]}[]}} FigureSpec
  */
 
 /** @param {FigureSpec} figure */
-export function entryOfFigure({ model, exact, set, scene, call, x, y, sliders }) {
+export function entryOfFigure({ model, exact, set, scene, call, x, y, omissions, sliders }) {
   const fields = sliders.map((slider, k) => ({
     name: String(k),
     ...slider,
@@ -96,7 +102,7 @@ export function entryOfFigure({ model, exact, set, scene, call, x, y, sliders })
    * The descriptions of an Entry are omitted, because a `brief` panel does not show them.
    * @type {object}
    */
-  const entry = { name: model, exact, scene, call, brief: true, ...curve, ...controls };
+  const entry = { name: model, exact, scene, call, omissions, brief: true, ...curve, ...controls };
   return /** @type {Entry} */ (entry);
 }
 

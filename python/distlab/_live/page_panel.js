@@ -5,7 +5,7 @@ import { Panel } from "./panel.js";
 import { Preview, pointsOf, previewCurves, previewName } from "./preview.js";
 import { pythonLine } from "./results.js";
 import { settingRuns } from "./stage.js";
-import { numbersHtml, readingHtml } from "./views.js";
+import { numbersHtml, readingHtml, withFailures } from "./views.js";
 
 /** @import {Core, CoreAnswer, Setting} from "./core.js" */
 /** @import {PanelRows, Texts} from "./panel.js" */
@@ -49,7 +49,7 @@ export class PagePanel extends Panel {
   /** Simulate the new setting. The promise resolves when the panel shows the latest setting. */
   changed() {
     super.changed();
-    this.codes[0].textContent = pythonLine(this.setting(), this.view === "watch");
+    this.showCode(this.setting());
     this.outdated = true;
     this.beginPreview(this.setting());
     this.overtaking ??= setTimeout(() => {
@@ -58,6 +58,11 @@ export class PagePanel extends Panel {
     }, CANCEL_OUTDATED_AFTER_MS);
     this.working ??= this.work();
     return this.working;
+  }
+
+  /** @param {Setting} setting */
+  showCode(setting) {
+    this.codes[0].textContent = pythonLine(setting, this.view === "watch");
   }
 
   /**
@@ -155,10 +160,12 @@ export class PagePanel extends Panel {
   async show(setting) {
     const texts = this.texts();
     if (!this.entry.brief) {
-      const { names } = await this.ask("unused", sweepRequest(this.axis.forCore(setting) ?? setting, []));
+      const request = sweepRequest(this.axis.forCore(setting) ?? setting, []);
+      const { names, lengths } = await this.ask("unused", request);
       // The setting, and possibly the axis, may have changed while the core was answering.
       if (this.outdated) return "";
       if (names) this.hide(names);
+      this.showCode({ ...setting, set: { ...setting.set, ...lengths } });
     }
     return this.view === "curve" ? this.curveView(setting, texts) : this.settingView(setting);
   }
@@ -166,12 +173,16 @@ export class PagePanel extends Panel {
   /** @type {(setting: Setting, texts: Texts) => Promise<string>} */
   async curveView(setting, texts) {
     const [y, { axis }] = [this.column(), this];
+    const omission = this.entry.omissions?.find(({ times }) => times.includes(y.name));
+    const shares = omission?.columns ?? [];
     let remark = "";
     /** @param {Setting} sweepSetting */
     const sweep = async (sweepSetting) => {
-      const answer = await this.ask("sweep", sweepRequest(sweepSetting, [y.source ?? y.name]), 1);
+      const request = sweepRequest(sweepSetting, [y.source ?? y.name, ...shares]);
+      const answer = await this.ask("sweep", request, 1 + shares.length);
       remark ||= sweepSetting === kept ? "" : answer.remark;
-      return table(answer, [y.name]);
+      const estimates = table(answer, [y.name, ...shares]);
+      return estimates.map(([value, ...counted]) => [withFailures(value, counted, omission)]);
     };
     const earlier = this.kept && this.setting(this.kept);
     const isComparable = !y.source || earlier?.set.topology === setting.set.topology;

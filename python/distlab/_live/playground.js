@@ -126,9 +126,13 @@ class Playground extends PagePanel {
     this.find(".pg-head .pg-lead").textContent =
       view === "scene" || !entry.scene ? entry.question : entry.title;
     this.find(".pg-make").hidden = view === "scene";
-    this.codes[1].textContent = shellLine(this.setting());
     this.remember();
     return shown;
+  }
+
+  showCode(setting) {
+    super.showCode(setting);
+    this.codes[1].textContent = shellLine(setting);
   }
 
   remember() {

@@ -23,6 +23,7 @@ from distlab._inputs.call import resolve
 from distlab._inputs.model import Model, find
 from distlab._inputs.parts import policy_arguments
 from distlab._inputs.recipe import exact_text, settings_of
+from distlab._live import catalogue
 from distlab._outputs import limits, named
 
 POSITIONS_MAX = 400
@@ -186,6 +187,7 @@ class Figure:
                 "factor": units.field_factor(units.in_percent(self.column)),
                 **limits.extreme_entry(self.column),
             },
+            "omissions": catalogue.omissions(self.model, [self.column]),
             "sliders": [
                 {
                     "name": name,

@@ -103,8 +103,9 @@ async function grade(core, entry, task, set) {
       columns,
     );
     const verdict = jointVerdict(task.goals.map((goal, c) => taskVerdict(entry, goal, row[c])));
-    if (verdict !== "undecided" || reps === HIDDEN_REPS.at(-1))
-      return taskOutcome(entry, task.goals, row, setting);
+    if (verdict === "undecided" && reps !== HIDDEN_REPS.at(-1)) continue;
+    const { lengths } = await core.ask("task", "unused", sweepRequest(setting, []));
+    return taskOutcome(entry, task.goals, row, { ...setting, set: { ...set, ...lengths } });
   }
 }
 

@@ -5,11 +5,13 @@ import { scaled } from "./results.js";
 
 /** @import {ChartSpec} from "./chart.js" */
 /** @import {Estimate} from "./core.js" */
-/** @import {Entry, EntryColumn} from "./entry.js" */
+/** @import {Entry, EntryColumn, Omission} from "./entry.js" */
 /** @import {Gallery} from "./gallery.js" */
 /** @typedef {ChartSpec & {y: EntryColumn, here: number}} MarkedSpec */
 
 const LESSONS_UNFOLDED = 6;
+/** The smallest failed share that gets a note, as in omitted.py. */
+const NOTABLE_SHARE = 0.05;
 const WHY_OPEN = "An upper limit is missing where the runs show too little of the tail. More runs help.";
 
 /** @type {(column: EntryColumn, value: number, digits?: number) => string} A value in display units. */
@@ -30,6 +32,18 @@ const intervalText = ({ extreme }, estimate, digits) =>
   extreme && estimate.low < estimate.high ? `the ${extreme} value seen` : limitsText(estimate, digits);
 
 /**
+ * Return a latency with a note on the requests that it leaves out. `counted` has the omission's columns.
+ * @type {(latency: Estimate, counted: Estimate[], omission?: Omission) => Estimate}
+ */
+export function withFailures(latency, counted, omission) {
+  if (!omission) return latency;
+  const sum = counted.reduce((total, { mean }) => total + mean, 0);
+  const share = omission.good ? 1 - sum : sum;
+  const note = `${shown(100 * share, share > 0.99 ? 6 : 2)} % of the ${omission.what}`;
+  return share >= NOTABLE_SHARE ? { ...latency, note } : latency;
+}
+
+/**
  * Return the line that states the result at the current setting. A preview passes a `remark`, which replaces
  * the interval.
  * @type {(column: EntryColumn, estimate: Estimate, remark?: string) => string}
@@ -40,7 +54,8 @@ export function readingHtml(column, estimate, remark) {
   const interval = limits && !column.extreme ? `95 % interval: ${limits}` : limits;
   return (
     `${safely(bareLabel(column))} at this setting: <b>${safely(valueText(column, displayed.mean))}</b> ` +
-    `<span class="dl-quiet">${remark ?? interval}</span>`
+    `<span class="dl-quiet">${remark ?? interval}</span>` +
+    (estimate.note ? ` <span class="dl-bad">${safely(estimate.note)}</span>` : "")
   );
 }
 

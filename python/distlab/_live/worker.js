@@ -42,9 +42,15 @@ const answers = {
     const at = core.page_rows_at();
     return { bytes: core.memory.buffer.slice(at, at + size), values };
   },
-  /** The parameters that have no effect in a sweep; null if the core refuses its setting. */
+  /**
+   * The parameters that have no effect in a sweep; null if the core refuses its setting. Also the lengths
+   * that a call in Python must name to repeat it.
+   */
   unused() {
-    return { names: core.page_unused() < 0 ? null : text().split(" ") };
+    if (core.page_unused() < 0) return { names: null, lengths: {} };
+    const lines = text().split("\n");
+    const [names, ...lengths] = lines.map((line) => line.split(" "));
+    return { names, lengths: Object.fromEntries(lengths.map(([name, x]) => [name, String(Number(x))])) };
   },
   check() {
     done(core.page_check());

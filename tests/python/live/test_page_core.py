@@ -4,7 +4,9 @@ import gzip
 import itertools
 import json
 import math
+import re
 import time
+import warnings
 
 import numpy as np
 import pytest
@@ -16,6 +18,7 @@ from distlab._diagnostics.unused import never_applying
 from distlab._inputs.call import resolve
 from distlab._live import catalogue, parts, playground, spec
 from distlab._live.spec import settings
+from distlab._outputs.verdicts import share_of_decided
 from distlab._stored import releases
 from distlab._studies.explore.live import Live
 from distlab.lesson import _offline
@@ -99,6 +102,9 @@ def test_the_same_bits(page, model):
         want = [float(np.asarray(stats[key]).reshape(-1)[0]) for key in ("mean", "low", "high")]
         if name in OWN:
             continue
+        if sweep.column(name).is_verdict and np.isnan(share_of_decided(sweep, sweep.column(name))):
+            assert want[0] == 0, name
+            want = [math.nan] * 3
         # Logarithms and powers of the system's library differ in their last digit.
         if sweep.model.exact or name in FORMULAS.get(model.name, ()):
             np.testing.assert_allclose(mean, want[0], rtol=1e-9, err_msg=name)
@@ -148,6 +154,54 @@ def test_every_kind_of_control(page):
     assert {"servers", "service", "discipline", "jobs"} <= {w.split("=")[0].strip() for w in code.split(",")}
     assert sweep.seed == 7 and sweep.reps == 3
     np.testing.assert_array_equal(seen, sweep.mean("latency_mean"))
+
+
+@pytest.mark.parametrize(
+    ("model", "given", "named"),
+    [
+        ("queueing.station", {"arrival_rate": "20"}, []),
+        ("queueing.station", {"arrival_rate": "99"}, ["jobs", "warmup_fraction"]),
+        ("consensus.raft", {"faults": "kind=crash, node=leader, at=0.5s"}, ["warmup"]),
+        ("consensus.raft", {"faults": "kind=crash, node=leader, at=30s"}, ["duration"]),
+        ("consensus.raft", {"duration": "0.8"}, ["duration"]),
+    ],
+)
+def test_the_line_of_python_runs_as_long_as_the_page(page, model, given, named):
+    browser = page(link=playground.link(model, given, view="numbers", reps=2))
+    wait(browser, 'return document.getElementById("playground").dataset.ready')
+    python, shell = browser.execute_script(
+        'return [...document.querySelectorAll(".pg-same > .dl-code")].map((code) => code.textContent)'
+    )
+    for line in (python, shell):
+        assert set(re.findall(r" (jobs|warmup_fraction|duration|warmup)=", line)) == set(named)
+    settings = [f"set {name} {text}" for name, text in given.items()]
+    request = "\n".join([f"model {model}", "reps 2", "seed 1", *settings, "get latency_mean"])
+    with warnings.catch_warnings(action="ignore", category=dl.DistlabWarning):  # the runs are too short
+        sweep = eval(python, {"dl": dl})
+    assert ask(browser, "sweep", request, 1)["values"][0] == sweep.mean("latency_mean")
+
+
+@pytest.mark.parametrize(("checked", "share", "word"), [("true", "100", "yes"), ("false", "–", "unknown")])
+def test_a_history_that_was_not_checked_has_no_share(page, checked, share, word):
+    given = {"duration": "2", "check_history": checked}
+    browser = page(link=playground.link("consensus.raft", given, view="numbers", reps=2))
+    wait(browser, 'return document.getElementById("playground").dataset.ready')
+    cell = "return document.querySelector(`tr[title^='${arguments[0]}:']`).cells[1].textContent"
+    assert browser.execute_script(cell, "is_linearizable") == share
+    assert browser.execute_script(cell, "verdict_code") == word
+
+
+def test_a_latency_names_the_share_that_it_leaves_out(page):
+    """A server without waiting room loses a / (1 + a) of the jobs at the load a (Erlang B)."""
+    given = {"capacity": "1", "arrival_rate": "100"}
+    curve = {"view": "curve", "x": "arrival_rate", "xs": "1,25", "y": "latency_p99"}
+    browser = page(link=playground.link("queueing.station", given, **curve))
+    wait(browser, 'return document.getElementById("playground").dataset.ready')
+    notes, reading = browser.execute_script(
+        """const page = document.getElementById("playground").playground;
+        return [page.seen[0].points.map(({ note }) => note?.slice(0, 16) ?? ""), page.reading.textContent];"""
+    )
+    assert notes == ["", "20 % of the jobs"] and "50 % of the jobs" in reading
 
 
 def test_an_old_link_gets_the_defaults_that_have_changed(driver, tmp_path, monkeypatch):
