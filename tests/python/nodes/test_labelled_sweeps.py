@@ -2,6 +2,7 @@
 
 import contextlib
 import pickle
+import re
 import shutil
 import sqlite3
 import tarfile
@@ -38,6 +39,11 @@ def program():
     return names
 
 
+def released_table(path):
+    """The table that the release printed, with one more column: `verdict_code` is derived from `valid`."""
+    return re.sub(r"\d+(?= columns)", lambda count: str(int(count[0]) + 1), path.read_text())
+
+
 def assert_same(first, second):
     assert np.array_equal(first.fingerprints, second.fingerprints)
     for name in first.array.dtype.names:
@@ -50,7 +56,7 @@ def test_a_file_has_the_released_table_and_the_numbers_of_today(stored, program,
     saved = dl.load(stored / f"{kind}.npz")
     assert_same(saved, program["sweep"](kind))
     saved.save(tmp_path / "again.npz")
-    released = (stored / f"{kind}.txt").read_text().splitlines()
+    released = released_table(stored / f"{kind}.txt").splitlines()
     for result in (saved, dl.load(tmp_path / "again.npz"), pickle.loads(pickle.dumps(saved))):
         lines = str(result).splitlines()
         without_new_remarks = [line for line in lines if not line.startswith(NEW_REMARKS)]
@@ -70,7 +76,7 @@ def test_an_axis_with_infinity_keeps_its_label():
 
 def test_a_pickle_has_the_released_table(stored):
     saved = pickle.loads((stored / "faults.pickle").read_bytes())
-    released = (stored / "faults.txt").read_text().replace("client_rate", "client_pace")  # renamed
+    released = released_table(stored / "faults.txt").replace("client_rate", "client_pace")  # renamed
     assert str(saved).startswith(released)
 
 

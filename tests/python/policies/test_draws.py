@@ -75,15 +75,21 @@ def stored_call() -> dict[str, object]:
 
 
 @pytest.mark.filterwarnings("error:.*has changed")
-def test_a_file_with_a_digest_of_nine_characters_finds_its_policy(stored_call: dict[str, object]) -> None:
+def test_a_file_with_a_digest_of_nine_characters_finds_its_policy(
+    stored_call: dict[str, object], monkeypatch: pytest.MonkeyPatch
+) -> None:
     stored = dl.load(ROOT / "tests/stored/random_policy.npz")
     assert exact(stored) == [False, False]
     assert stored.sel(**{"autoscaler.extra": 1}).replay().cost == stored.array["cost"][0, 0]
-    assert exact(dl.grow(stored, **{"autoscaler.extra": 3})) == [False] * 3
+    assert stored.unrecorded == ("unanswered",)
+    with monkeypatch.context() as patch:  # grow refuses a sweep that lacks a metric
+        patch.setattr(dl.Sweep, "unrecorded", ())
+        assert exact(dl.grow(stored, **{"autoscaler.extra": 3})) == [False] * 3
     assert exact(dl.join([stored, dl.sweep(FLEET, **stored_call | {"autoscaler.extra": [3]})])) == [False] * 3
     assert "Code of" not in str(dl.compare(stored, dl.sweep(FLEET, **stored_call)))
 
 
+@pytest.mark.may_warn("outdated: did not record unanswered")
 def test_such_a_checkpoint_is_continued(
     stored_call: dict[str, object], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

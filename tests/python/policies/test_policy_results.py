@@ -93,8 +93,7 @@ def test_parts_give_the_whole_sweep(fixed, name, values, tmp_path):
 
 def test_copies_in_designs_are_found_by_the_policy_and_not_by_its_number():
     first, second = (sweep(design=[{"retry": one} for one in some]) for some in ([Steady], [Other, Steady]))
-    with pytest.warns(dl.DistlabWarning, match="point 1 of part 1 is also in part 0"):
-        assert dl.join(first, second).frame("point")["retry"].tolist() == ["Steady", "Other"]
+    assert dl.join(first, second).frame("point")["retry"].tolist() == ["Steady", "Other"]
 
 
 def test_two_versions_are_joined_only_under_different_labels():

@@ -89,7 +89,8 @@ def test_gossip_tells_each_node_of_each_admitted_request_once():
         def gossip(self, times, tenants, caller):
             heard[caller] += zip(times, tenants, strict=True)
 
-    rows = dl.run(NODES, limiter=Witness(50, 5), coordination="gossip", keep="decisions", **SMALL).table(
+    given = SMALL | {"rate_limit": 50}
+    rows = dl.run(NODES, limiter=Witness(50, 5), coordination="gossip", keep="decisions", **given).table(
         "decisions"
     )
     admitted = [(round(row["time"] * 1e9) / 1e9, row["tenant"]) for row in rows[~np.isnan(rows["wait"])]]
@@ -118,9 +119,9 @@ def test_one_node_shares_nothing_and_has_no_closed_form():
 
 
 @pytest.mark.filterwarnings("error::distlab.DistlabWarning")
-def test_a_rate_limit_that_the_policy_does_not_have_warns():
+def test_a_rate_limit_that_the_policy_does_not_have_is_refused():
     dl.run(NODES, limiter=TokenBucket(rate=100), **SMALL)
-    with pytest.warns(dl.DistlabWarning, match="rate_limit has no effect"):
+    with pytest.raises(ValueError, match="rate_limit has no effect"):
         dl.run(NODES, limiter=TokenBucket(rate=1000), **SMALL)
     with pytest.warns(dl.DistlabWarning, match="rate_limit does not reach your own policy"):
         dl.run(NODES, limiter=lambda: True, coordination="leased", duration=0.1, warmup=0)

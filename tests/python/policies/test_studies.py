@@ -56,6 +56,7 @@ def test_solve_finds_a_time_of_one_service():
         "between": ("1ms", "200ms"),
         "column": "latency_mean",
         "target": "35.7ms",
+        "goals": "success_ratio >= 50%",  # a quarter fails both attempts; the target is that of the rest
     }
     found = dl.solve(GRAPH, reps=3, **call, **system, **FLAKY)
     assert found.value == pytest.approx(0.1, rel=0.1) and " ms" in repr(found)
