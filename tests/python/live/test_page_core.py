@@ -160,10 +160,10 @@ def test_every_kind_of_control(page):
     ("model", "given", "named"),
     [
         ("queueing.station", {"arrival_rate": "20"}, []),
-        ("queueing.station", {"arrival_rate": "99"}, ["jobs", "warmup_fraction"]),
+        ("queueing.station", {"faults": "kind=pause, node=0, at=20s, lasts=1s"}, ["warmup_fraction"]),
         ("consensus.raft", {"faults": "kind=crash, node=leader, at=0.5s"}, ["warmup"]),
         ("consensus.raft", {"faults": "kind=crash, node=leader, at=30s"}, ["duration"]),
-        ("consensus.raft", {"duration": "0.8"}, ["duration"]),
+        ("consensus.raft", {"duration": "0.8"}, ["duration", "warmup"]),
     ],
 )
 def test_the_line_of_python_runs_as_long_as_the_page(page, model, given, named):

@@ -19,6 +19,12 @@ KINDS = [
     *("invariants", "faults", "built_in", "means", "networks", "links", "masked", "kept", "derived"),
 ]
 NEW_REMARKS = ("Counts are per run of", "Saved by distlab 0.4.0")
+# The release left out requests that were lost before the end, and found a run without a workload valid.
+CORRECTED = {
+    "built_in": {"availability", "success_ratio"},
+    "networks": {"availability", "success_ratio"},
+    "workloads": {"valid", "is_valid", "verdict_code"},
+}
 
 
 @pytest.fixture(scope="module")
@@ -40,8 +46,10 @@ def program():
 
 
 def released_table(path):
-    """The table that the release printed, with one more column: `verdict_code` is derived from `valid`."""
-    return re.sub(r"\d+(?= columns)", lambda count: str(int(count[0]) + 1), path.read_text())
+    """The table that the release printed, with today's names and one more column, `verdict_code`."""
+    text = path.read_text().replace("client_rate", "client_pace")
+    text = text.replace("broken  –               –      ", "broken  –               unknown")  # is_valid
+    return re.sub(r"\d+(?= columns)", lambda count: str(int(count[0]) + 1), text)
 
 
 def assert_same(first, second):
@@ -54,12 +62,26 @@ def assert_same(first, second):
 @pytest.mark.parametrize("kind", KINDS)
 def test_a_file_has_the_released_table_and_the_numbers_of_today(stored, program, kind, tmp_path):
     saved = dl.load(stored / f"{kind}.npz")
-    assert_same(saved, program["sweep"](kind))
+    today = program["sweep"](kind)
+    if kind in CORRECTED:
+        old, new = saved.array, today.array
+        changed = {name for name in old.dtype.names if not np.array_equal(old[name], new[name], True)}
+        assert changed == CORRECTED[kind]
+    else:
+        assert_same(saved, today)
     saved.save(tmp_path / "again.npz")
     released = released_table(stored / f"{kind}.txt").splitlines()
     for result in (saved, dl.load(tmp_path / "again.npz"), pickle.loads(pickle.dumps(saved))):
         lines = str(result).splitlines()
         without_new_remarks = [line for line in lines if not line.startswith(NEW_REMARKS)]
+        if kind == "invariants":  # `violated` takes the place of `violations`, which a remark names
+            assert without_new_remarks.pop(5).startswith("failures: violations 1 at the worst point")
+            assert result["violations"].tolist() == result["violated"].tolist() == [0, 1]
+            for row in (3, 2, 1):
+                label, *cells, _ = re.split("  +", without_new_remarks[row])
+                old_label, _, *old_cells = re.split("  +", released[row])
+                assert (label, cells) == (old_label, old_cells)
+                without_new_remarks[row] = released[row]
         assert without_new_remarks == released
 
 
@@ -76,8 +98,7 @@ def test_an_axis_with_infinity_keeps_its_label():
 
 def test_a_pickle_has_the_released_table(stored):
     saved = pickle.loads((stored / "faults.pickle").read_bytes())
-    released = released_table(stored / "faults.txt").replace("client_rate", "client_pace")  # renamed
-    assert str(saved).startswith(released)
+    assert str(saved).startswith(released_table(stored / "faults.txt"))
 
 
 def test_what_needs_the_values_says_to_run_the_sweep_again(stored, program):
