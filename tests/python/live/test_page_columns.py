@@ -10,6 +10,7 @@ from numpy.testing import assert_allclose, assert_array_equal
 import distlab as dl
 from distlab._base import units
 from distlab._live import playground, spec
+from distlab._outputs.verdicts import share_of_decided
 from distlab._studies.explore.live import Live
 from distlab.lesson import _offline
 
@@ -81,6 +82,8 @@ def test_every_offered_column_has_the_bits_of_python(driver, open_graph, preset)
         for column, values in zip(some, found, strict=True):
             stats = sweep.stats(column["name"])
             want = np.ravel([stats[key] for key in STATS])
+            if np.isnan(share_of_decided(sweep, sweep.column(column["name"]))):
+                want = np.full(len(STATS), np.nan)
             assert_array_equal(values[0], want[0], column["name"])
             # Limits need logarithms, whose last digit differs between the libraries of systems.
             assert_allclose(values[1:3], want[1:], rtol=1e-9, err_msg=column["name"])

@@ -58,17 +58,20 @@ def assert_same(first, second):
         assert np.array_equal(first.array[name], second.array[name], equal_nan=True), name
 
 
-@pytest.mark.may_warn("left_out", "flat_axis")
-@pytest.mark.parametrize("kind", KINDS)
-def test_a_file_has_the_released_table_and_the_numbers_of_today(stored, program, kind, tmp_path):
-    saved = dl.load(stored / f"{kind}.npz")
-    today = program["sweep"](kind)
+def assert_same_but_corrected(saved, today, kind):
     if kind in CORRECTED:
         old, new = saved.array, today.array
         changed = {name for name in old.dtype.names if not np.array_equal(old[name], new[name], True)}
         assert changed == CORRECTED[kind]
     else:
         assert_same(saved, today)
+
+
+@pytest.mark.may_warn("left_out", "flat_axis")
+@pytest.mark.parametrize("kind", KINDS)
+def test_a_file_has_the_released_table_and_the_numbers_of_today(stored, program, kind, tmp_path):
+    saved = dl.load(stored / f"{kind}.npz")
+    assert_same_but_corrected(saved, program["sweep"](kind), kind)
     saved.save(tmp_path / "again.npz")
     released = released_table(stored / f"{kind}.txt").splitlines()
     for result in (saved, dl.load(tmp_path / "again.npz"), pickle.loads(pickle.dumps(saved))):
@@ -127,7 +130,7 @@ def test_a_checkpoint_keeps_its_rows_beside_new_ones(stored, program, kind, tmp_
     with pytest.warns(dl.DistlabWarning, match="no row that this sweep can reuse|outdated rows"):
         again = program["sweep"](kind, checkpoint=path)
     assert again.reused == 0
-    assert_same(again, saved)
+    assert_same_but_corrected(saved, again, kind)
     assert_same(dl.load(path, call=1), saved)
 
 
