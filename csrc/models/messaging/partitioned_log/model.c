@@ -453,7 +453,8 @@ static const dlab_when varying[] = {
     DLAB_WHEN("late_polls commits_refused", GROUP_DISTURBED),
     DLAB_WHEN("reprocessed", GROUP_DISTURBED " or " WRITES_FAIL),
     DLAB_WHEN("transactions_* records_aborted aborted_reads writes_fenced longest_block", TRANSACTIONS),
-    DLAB_WHEN("records_expired", "retention_bytes or retention < 2*duration or result.records_expired"),
+    /* Records can also expire while they are followed, which takes up to 100 runs or some hours. */
+    DLAB_WHEN("records_expired", "retention_bytes or retention < 200*duration or retention < 1d"),
     DLAB_WHEN("records_compacted", "cleanup != delete"),
     DLAB_WHEN("replayed replay_*", "replay_at"),
     DLAB_WHEN("effects* interruptions",
