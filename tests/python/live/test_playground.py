@@ -280,10 +280,9 @@ def test_a_fault_is_added_by_a_button(reader):
 
 
 def test_a_run_opens_on_its_election_and_steps_through_what_happens(reader):
-    reader.opens("consensus.raft", {"duration": "3", "heal_time": "0"}, view="run")
-    trace = (
-        dl.sweep("consensus.raft", duration=3, heal_time=0, reps=1, seed=1).replay((), 0, trace=True).trace
-    )
+    reader.opens("consensus.raft", {"duration": "3", "heal_time": "0", "cold_start": "true"}, view="run")
+    sweep = dl.sweep("consensus.raft", duration=3, heal_time=0, cold_start=True, reps=1, seed=1)
+    trace = sweep.replay((), 0, trace=True).trace
     lines = trace.lines(range(len(trace)))
     won = trace.array["time"][next(k for k, line in enumerate(lines) if " is leader" in line)]
     begin, end = reader.value(f"{PAGE}.runView.episode")
