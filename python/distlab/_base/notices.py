@@ -26,7 +26,6 @@ Code = Literal[
     "precision",  # an interval is wider than was asked for
     "own_code",  # a possible problem in the user's policies or nodes
     "outdated",  # stored rows come from other code
-    "copies",  # only in stored results: the same runs were given twice
     "input",  # a file or an argument may not mean what was read
     "display",  # a plot, scene or export shows less than was asked for
     "other",  # from another library, or from a file that stores no codes

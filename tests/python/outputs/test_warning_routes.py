@@ -43,7 +43,7 @@ pytestmark = pytest.mark.may_warn(
 )
 STATION, RAFT, GRAPH = "queueing.station", "consensus.raft", "services.graph"
 CODES = get_args(Code)
-ABOUT_THE_SWEEP = ("missed", "flat_axis", "precision", "outdated", "copies", "display", "other")
+ABOUT_THE_SWEEP = ("missed", "flat_axis", "precision", "outdated", "display", "other")
 MIDDLE, WHOLE = {1}, {0, 1, 2}
 
 
