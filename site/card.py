@@ -13,6 +13,7 @@ from distlab._base import checks, units
 from distlab._base.aliases import JsonObject
 from distlab._inputs.model import find
 from distlab._live.spec import Figure
+from distlab._outputs import unanswered
 from distlab._stage.opening import design_of
 from distlab._stage.scene import Scene
 from distlab._stage.source import model_run
@@ -151,10 +152,11 @@ class Card:
     def grade(self, chosen: Chosen | None = None, seed: int = GRADING_SEED) -> Grade:
         """Grade a choice of options as the page does, adding runs while the verdict is undecided."""
         bounds = [self.bound(goal) for goal in self.goals]
+        accepted = unanswered.ON_SUCCESS  # a page knows only the latency of the answered requests
         for reps in self.grading_reps:
             runs = dl.sweep(self.model, **self._measured_with(chosen), reps=reps, seed=seed)
-            estimates = [goals.result_at(bound, runs, 0) for bound in bounds]
-            grade = Grade(reps, estimates, [goals.verdict(bound, runs) for bound in bounds])
+            estimates = [goals.result_at(bound, runs, 0, accepted) for bound in bounds]
+            grade = Grade(reps, estimates, [goals.verdict(bound, runs, 0, accepted) for bound in bounds])
             if grade.verdict != "undecided":
                 break
         return grade

@@ -254,7 +254,7 @@ int main(int argc, char **argv)
     printf("held_back %.9g\n", (double)s.held_back / (double)s.replies);
     printf("visibility_mean %.9g\n", mean(&s.visibility) * 1e-9);
     printf("dependency_bytes %.9g\nmessages %.9g\n", 8.0 * s.need_count / s.writes, (double)s.messages);
-    printf("linearizable %d\n", s.not_linearizable > 0);
+    printf("linearizable %d\n", s.not_linearizable == 0);
     printf("violations %d\n",
            s.overtaken + s.orphans + s.broken[0] + s.broken[1] + s.broken[2] + s.broken[3] + s.broken[4] > 0);
     return 0;

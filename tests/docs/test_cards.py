@@ -10,6 +10,7 @@ import warnings
 import pytest
 
 import distlab as dl
+from distlab._outputs import unanswered
 from distlab._stage import script
 from distlab._studies.space import goals
 from distlab.lesson import _sources
@@ -17,11 +18,10 @@ from making import ROOT
 
 sys.path.insert(0, str(ROOT / "site"))
 import card_page
-from card import FOLDER, Card, Grade, cards
+from card import FOLDER, GRADING_SEED, Card, Grade, cards
 
 pytestmark = pytest.mark.may_warn(
     "event: hold outlasts its lease",
-    "event: still open when a run ended",
     "event: transactions are in doubt",
     "missed",
 )
@@ -100,6 +100,18 @@ def test_the_task_is_failed_at_first_and_solved_by_few_choices(card):
     assert 1 <= len(winners(card)) <= len(measured(card)) / 4
     assert {grade.verdict for grade in measured(card).values()} == {"holds", "fails"}
     assert all(math.isfinite(value) for grade in measured(card).values() for value, _, _ in grade.estimates)
+
+
+@each_card
+def test_no_solution_meets_a_goal_by_dropping_work(card):
+    """A page judges the answered requests. A study, which counts the failed ones, must agree with it."""
+    bounds = [card.bound(goal) for goal in card.goals]
+    for chosen in card.choices():
+        grade = measured(card)[tuple(chosen.values())]
+        if grade.verdict == "holds":
+            runs = dl.sweep(card.model, **card._measured_with(chosen), reps=grade.reps, seed=GRADING_SEED)
+            verdicts = [goals.verdict(bound, runs, 0, unanswered.find_bounds(bounds)) for bound in bounds]
+            assert set(verdicts) == {"holds"}, chosen
 
 
 @each_card

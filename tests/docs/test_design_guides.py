@@ -152,7 +152,7 @@ def test_the_page_of_questions_runs(tmp_path, monkeypatch, capsys):
     failed = 1 - scope["seen"]["success_ratio"]  # by level, fault and load
     assert failed[:, 0].max() < 0.001 and not failed[0, 2].any()
     assert failed[1, 2] == pytest.approx([0.01, 0.001], rel=0.5)
-    assert scope["homes"]["success_ratio"][1].round(2) == 0.92
+    assert scope["homes"]["success_ratio"][1].round(3) == 0.925
     lost, fewer, none = scope["homes"]["lost"]
     assert lost > 3 * fewer > none == 0
     lost, *kept = scope["waits"]["lost"]

@@ -17,7 +17,8 @@ def test_only_the_leader_is_missed_and_a_gray_one_stays(capsys):
     replies = measured["throughput"]["num"]
     low = measured["time"][replies < 0.7 * np.median(replies)]
     assert 4 <= low.min() < low.max() < 4.35
-    assert scope["run"]["unavailability"] == pytest.approx(0.25, abs=0.03)
+    # The first of two timeouts between 150 and 300 ms expires after 200 ms on average.
+    assert scope["run"]["unavailability"] == pytest.approx(0.2, abs=0.03)
     calm, crash, gray = scope["sweep"]["success_ratio"]
     assert calm == crash == 1 > gray
     calm, crash, gray = scope["sweep"]["latency_mean"]
