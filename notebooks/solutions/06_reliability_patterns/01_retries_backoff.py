@@ -78,7 +78,7 @@ def claim_jitter():
     """
     none, narrow, full = (rate.max() for rate in retries)
     assert round(none) == 100 and full < narrow < 35
-    assert all(3850 < 10 * rate.sum() < 4005.5 for rate in retries)  # the later call adds five
+    assert all(3850 < 10 * rate.sum() < 4000.5 for rate in retries)
 
 
 def claim_layers():

@@ -7,6 +7,7 @@ replays = [[hangs.replay(k, rep, keep=["load", "timeline"]) for rep in range(han
 pages = np.array([[one.table("load")["goodput"][:40] for one in row] for row in replays])
 lost_shared, lost_each = 100 * (1 - scopes.mean("success_ratio"))
 LONG = dict(faults=dl.faults(dl.fault("pause", node=1, at=10, lasts=1000)), jobs=30_000, reps=4, seed=2)
+LONG |= dict(warmup_fraction=0.1)  # measure from 20 s into the hang
 
 
 def claim_cascade():

@@ -62,7 +62,7 @@ def claim_soft():
 
 def claim_restart():
     """Copies that live only in memory do not survive a restart during the outage."""
-    long = small | dict(jobs=300, reps=4)
+    long = small | dict(jobs=300, warmup_fraction=0.1, reps=4)  # measured from 15 s, after both crashes
     assert dl.sweep(GRAPH, **long, faults=dl.faults(crash)).mean("success_ratio") == 1
     assert dl.sweep(GRAPH, **long, faults=dl.faults(crash, restart)).mean("success_ratio") == 0
 

@@ -25,6 +25,10 @@ FORMER_LEADERLESS = (
     ' For its figures, write `dl.preset("unretried_quorums")` in place of the model\'s name, except on'
     " the test bed."
 )
+FOLLOWED = (
+    "A run now follows its last requests to their outcome, so some figures differ slightly from the text."
+    " The answer is the same."
+)
 
 
 def former_defaults(model: str, settings: str, further: str = "") -> str:
@@ -57,7 +61,8 @@ CORRECTIONS: Mapping[str, Mapping[int, str]] = {
         4: FORMER_RAFT + " " + FORMER_CLIENT_RATE,
     },
     "L02.02": {3: FORMER_LEADERLESS + " " + FORMER_CLIENT_RATE},
-    "L02.06": {3: FORMER_LEADERLESS + " " + FORMER_CLIENT_RATE},
+    "L02.03": {3: FOLLOWED},
+    "L02.06": {3: FORMER_LEADERLESS + " " + FORMER_CLIENT_RATE + " " + FOLLOWED},
     "L02.07": {3: former_defaults("transactions.engine", "max_attempts=10")},
     "L02.10": {3: FORMER_REPLAY},
     "L03.02": {3: FORMER_RAFT + " " + FORMER_CLIENT_RATE},
@@ -74,6 +79,10 @@ CORRECTIONS: Mapping[str, Mapping[int, str]] = {
     "L04.10": {3: FORMER_CLIENT_RATE},
     "L05.03": {3: former_defaults("messaging.queue", 'timeout="5s", max_attempts=3')},
     "L05.10": {3: former_defaults("messaging.queue", "visibility_timeout=30")},
+    "L06.01": {
+        3: "A plot over time now ends with the last arrival, which cuts off the waves in the section on"
+        " jitter. To see all four, write `arrival_rate=0.5` there."
+    },
     "L06.02": {3: former_defaults("services.graph", "queue=128")},
     "L06.04": {3: former_defaults("services.graph", "queue=128")},
     "L06.09": {3: former_defaults("services.graph", 'timeout="1s", queue=128')},
@@ -81,6 +90,7 @@ CORRECTIONS: Mapping[str, Mapping[int, str]] = {
         3: former_defaults("services.graph", 'timeout="1s", max_attempts=3')
         + f" {FORMER_RAFT} {FORMER_CLIENT_RATE}"
         + " A campaign now counts a failed request as infinitely slow, so latency shows the dead database."
+        + f" {FOLLOWED}"
     },
     "L07.03": {
         3: former_defaults(
