@@ -21,7 +21,7 @@ lesson = start("L03.03", edition=1)
 options = {"a": "The first", "b": "The **second**"}
 guess = lesson.guess("Which?", outcomes=options, right="b", number="N?", unit="s", at=1)
 
-run = dl.run("consensus.raft", nodes=3, duration=2, keep="trace")
+run = dl.run("consensus.raft", nodes=3, cold_start=True, duration=2, keep="trace")
 def meets(ok):
     return Finding(Goal("It works", ok))
 

@@ -23,7 +23,7 @@ RESULT = {"measured": ([1, 2, 3], [1, 2.1, 2.9])}
 
 @pytest.fixture(scope="module")
 def run():
-    return dl.run(RAFT, nodes=3, duration=1, clients=0, warmup=0, heal_time=0, trace=True)
+    return dl.run(RAFT, nodes=3, cold_start=True, duration=1, clients=0, warmup=0, heal_time=0, trace=True)
 
 
 @pytest.fixture

@@ -21,7 +21,7 @@ START = (
 )
 GUESS = "guess = lesson.guess('A?', outcomes={'a': 'A', 'b': 'B'}, right='a')"
 PLOT = "dl.plot(([1, 2], [3, 5]), guess=guess)"
-RAFT = "run = dl.run('consensus.raft', nodes=3, duration=2, keep='trace')"
+RAFT = "run = dl.run('consensus.raft', nodes=3, cold_start=True, duration=2, keep='trace')"
 GRADER = "grader=lambda *a, **k: Finding(Goal('Judged', False))"
 EVENTS = "{'c': ('sends append', 'C'), 'b': ('state=candidate', 'B'), 'a': ('sends vote * granted=1', 'A')}"
 TASKS = [
