@@ -27,6 +27,7 @@
 #include "engine/protocol/wall_clocks.h"
 #include "engine/protocol/warmup.h"
 #include "engine/sim/sites.h"
+#include "models/consensus/raft/conditions.h"
 
 DLAB_DEFINE_BUGS(DLAB_RAFT_BUGS);
 DLAB_DEFINE_VIOLATION_FIELDS(DLAB_RAFT_INVARIANTS);
@@ -103,41 +104,6 @@ static const dlab_field param_fields[] = {
     DLAB_GROUP(params, trial, dlab_trial_fields),
     DLAB_BUG_FIELD,
     DLAB_END,
-};
-
-/* A server also stops after a write that fails. */
-#define CRASHES "crash_rate or leader_crash or faults or write_error or disk_capacity"
-#define DISTURBED CRASHES " or partition_rate or pause_rate or loss"
-#define CONTESTED                                                                                          \
-    "result.campaigns > 1 or result.stuck or processing or node_bandwidth or fsync_bytes or keep = trace " \
-    "or " DISTURBED
-/* The metrics do not show a late reply in the warm-up. */
-#define LATE_REPLIES                                                                                \
-    "result.latency > 5ms or retry_timeout < 50ms or result.success_ratio < 1 or result.campaigns " \
-    "or changes or change_rate or corrupt or links or keep = trace or " DISTURBED
-static const dlab_when conditions[] = {
-    DLAB_WHEN("reads_anywhere", "clients != 0 and read_fraction and endpoint = leader"),
-    DLAB_WHEN("driver", "(resend = on_silence and upon (" LATE_REPLIES ")) or "
-                        "((endpoint = any or reads_anywhere or not retry_timeout) and (" DISTURBED "))"),
-    DLAB_WHEN("election_spread", "upon (result.campaigns or result.stuck or keep = trace or " DISTURBED ")"),
-    DLAB_WHEN("forward", "endpoint = leader"),
-    DLAB_WHEN("keys", "cas_fraction or read_mode = local or keep = trace|history or result.stale_reads or "
-                      "result.violations or result.snapshots or " DISTURBED),
-    DLAB_WHEN("timeout_restart", "timeout_restart = ticks or " CONTESTED),
-    DLAB_WHEN("check_quorum ignore_stale_votes", CONTESTED),
-    DLAB_WHEN("batch batch_bytes", "result.max_backlog > 1 or result.back_offs or " DISTURBED),
-    DLAB_WHEN("log_backtrack", "result.back_offs or " DISTURBED),
-    DLAB_WHEN("log_capacity", "result.snapshots or divergence or rival_entries or " DISTURBED),
-    DLAB_WHEN("chunk_bytes stream_snapshots", "result.snapshots"),
-    DLAB_WHEN("backend_interval fsync_spread", "upon fsync"),
-    DLAB_WHEN("batch_while_busy", "processing or fsync or storage != sync or " DISTURBED),
-    DLAB_WHEN("group_commit", "storage = async or result.snapshots"),
-    DLAB_WHEN("fsync_lie misdirect crash_corrupt sector", CRASHES),
-    DLAB_WHEN("recoverable", "misdirect or crash_corrupt or faults.kind = disk_rot"),
-    DLAB_WHEN_INSTEAD("skew sync_interval clock_error", DLAB_READS_NO_WALL_CLOCK),
-    DLAB_WHEN_INSTEAD("clock_spread", "drift"),
-    DLAB_WHEN("stop_on_violation", "result.violations or bug != none or " DISTURBED),
-    DLAB_WHEN_END,
 };
 
 static const dlab_field metric_fields[] = {
@@ -484,14 +450,6 @@ static const dlab_guarantee guarantees[] = {
     DLAB_GUARANTEES_END,
 };
 
-#define LOGS_AT_RISK CRASHES " or changes or divergence or rival_entries or bug != none"
-static const dlab_when varying[] = {
-    DLAB_WHEN("leaders terms campaigns", "nodes > 1 or changes or change_rate or " DISTURBED),
-    DLAB_WHEN("lost", LOGS_AT_RISK),
-    DLAB_WHEN("stale_reads", "read_mode = lease|local or " LOGS_AT_RISK),
-    DLAB_WHEN_END,
-};
-
 const dlab_model dlab_consensus_raft = {
     DLAB_DESCRIPTOR,
     .name = "consensus.raft",
@@ -499,8 +457,8 @@ const dlab_model dlab_consensus_raft = {
                 "clients=20 client_pace=10 reps=15",
     .failures = "violations lost 1-is_linearizable stale_reads stuck 1-success_ratio unavailability",
     .essentials = "nodes election_timeout crash_rate delay read_mode client_rate",
-    .conditions = conditions,
-    .varying = varying,
+    .conditions = dlab_consensus_raft_conditions,
+    .varying = dlab_consensus_raft_varying,
     .guarantees = guarantees,
     .omissions = DLAB_OMISSIONS({ .times = "latency read_latency", .what = "operations fail" }),
     .title = "Raft under every fault",
