@@ -39,7 +39,7 @@ def test_script_and_shell_write_the_same_table(capsys):
 
     with pytest.raises(SystemExit, match="may exceed"):
         execute(check.replace("nodes=5", "nodes=4"), page)
-    shedding = dl.sweep("queueing.station", nodes=[5], arrival_rate=[350], service="20ms", capacity=5, jobs=2000)
+    shedding = dl.sweep("queueing.station", nodes=[5], arrival_rate=[350], service="20ms", capacity=5)
     with pytest.raises(SystemExit, match="some requests fail"):
         execute(check, {"sweep": shedding})
     with pytest.warns(UserWarning, match="no row that this sweep can reuse: jobs"):
