@@ -295,7 +295,6 @@ const dlab_model dlab_caching_eviction = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "caching.eviction",
-    .results_version = 1,
     .headline =
         "x=capacity:30:3000 y=hit_ratio by=policy:fifo|lru|s3_fifo|min keys=10000 request_count=50000 reps=3",
     .essentials = "capacity policy keys zipf ttl scan_fraction",

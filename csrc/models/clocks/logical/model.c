@@ -237,7 +237,6 @@ const dlab_model dlab_clocks_logical = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "clocks.logical",
-    .results_version = 1,
     .headline = "x=processes:2:32 y=false_order by=scheme:lamport|vector reps=20",
     .essentials = "scheme processes send_fraction events skew siblings_policy",
     .varying = varying,

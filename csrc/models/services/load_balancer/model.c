@@ -294,7 +294,6 @@ static double find_offered_load(const void *params_, const dlab_pool *pool, dlab
 
 const dlab_model dlab_services_load_balancer = {
     .name = "services.load_balancer",
-    .results_version = 1,
     .headline = "x=offered_load:0.5:0.9 y=latency_p99 "
                 "by=balancer:random|round_robin|power_of_d|shortest_queue reps=6",
     .failures = "violations 1-success_ratio false_ejections",

@@ -214,7 +214,6 @@ const dlab_model dlab_services_rate_limiter = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "services.rate_limiter",
-    .results_version = 1,
     .headline =
         "x=arrival_rate:300:3000 y=admitted by=coordination:local|split|central pinned_share=0.5 reps=3",
     .failures = "violations overshoot false_rejects rejected",
