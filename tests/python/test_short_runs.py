@@ -1,4 +1,4 @@
-"""A chosen length that is short against a model's timers warns, and the warning names one that suffices."""
+"""A chosen length that is short against a model's timers warns, and the warning says how long they take."""
 
 import re
 
@@ -11,8 +11,8 @@ pytestmark = pytest.mark.may_warn("unsettled")
 RAFT = "consensus.raft"
 
 
-def timer_warnings(result, timer):
-    return [notice for notice in result.warnings if (notice.code, notice.subject) == ("unsettled", timer)]
+def timer_warnings(result):
+    return [notice for notice in result.warnings if notice.code == "unsettled" and "takes" in notice.sentence]
 
 
 def read_default_lengths(model):
@@ -21,25 +21,25 @@ def read_default_lengths(model):
     return {name: fields[name].default for name in ("duration", "warmup") if name in fields}
 
 
-def read_remedy(notice):
-    return {name: float(value) for name, value in re.findall(r"(warmup|duration)=([\d.]+)", notice.sentence)}
+def read_time(notice):
+    return float(re.search(r"takes about ([\d.]+) s", notice.sentence)[1])
 
 
 @pytest.mark.former_defaults
-def test_the_first_election_costs_the_share_that_the_warning_names():
+def test_the_first_election_costs_the_time_that_the_warning_names():
     sweep = dl.sweep(RAFT, election_timeout=["150ms", "1s", "7.5s"], reps=2, **read_default_lengths(RAFT))
-    (notice,) = timer_warnings(sweep, "election_timeout")
+    (notice,) = timer_warnings(sweep)
     assert notice.points == (2,)
-    share = int(re.search(r"(\d+) %", notice.sentence)[1]) / 100
+    share = (read_time(notice) - 1) / 9  # of the time from the warm-up of 1 s to the end at 10 s
     assert sweep["throughput"][2] / sweep["throughput"][0] == pytest.approx(1 - share, abs=0.05)
 
-    longer = dl.run(RAFT, election_timeout="7.5s", **read_remedy(notice))
+    longer = dl.run(RAFT, election_timeout="7.5s")
     assert not longer.warnings and longer["success_ratio"] == 1
     assert longer["throughput"] == pytest.approx(sweep["throughput"][0], rel=0.1)
 
 
 def test_a_start_up_that_is_asked_for_or_left_out_is_no_surprise():
-    assert not timer_warnings(dl.run(RAFT, election_timeout=3, warmup=0), "election_timeout")
+    assert not timer_warnings(dl.run(RAFT, election_timeout=3, cold_start=True, warmup=0))
     design = dl.setup(RAFT, election_timeout=3)
     assert not dl.run("lab.testbed", model=design, duration=2, arrival_rate=50).warnings
 
@@ -54,8 +54,8 @@ def test_a_start_up_that_is_asked_for_or_left_out_is_no_surprise():
     ],
 )
 def test_a_cycle_that_outlasts_the_run(model, timer, seconds, small):
-    assert not timer_warnings(dl.run(model, **small), timer)
-    assert not timer_warnings(dl.run(model, **small, **{timer: seconds}), timer)
+    assert not timer_warnings(dl.run(model, **small))
+    assert not timer_warnings(dl.run(model, **small, **{timer: seconds}))
     chosen = dl.run(model, **small, **{timer: seconds}, **read_default_lengths(model))
-    (notice,) = timer_warnings(chosen, timer)
-    assert not timer_warnings(dl.run(model, **small, **{timer: seconds}, **read_remedy(notice)), timer)
+    (notice,) = timer_warnings(chosen)
+    assert not timer_warnings(dl.run(model, **small, **{timer: seconds}, duration=1.1 * read_time(notice)))

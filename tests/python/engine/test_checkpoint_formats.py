@@ -73,6 +73,7 @@ def entries(path: Path) -> dict[str, Any]:
 # Format 1
 
 
+@pytest.mark.may_warn("outdated: did not record unanswered")
 @pytest.mark.usefixtures("uncorrected_station")
 @pytest.mark.parametrize("name", [name for name in cases.CHECKPOINTS if name not in ("raft", "exact")])
 def test_the_call_that_made_it_opens_a_file_of_format_1(
@@ -132,6 +133,7 @@ def test_outdated_rows_of_format_1_can_be_read(tmp_path: Path) -> None:
         assert old.array[name][0, 0] == float(about["result"]["metrics"][name][0][0])
 
 
+@pytest.mark.may_warn("outdated: did not record unanswered")
 @pytest.mark.usefixtures("uncorrected_station")
 def test_a_file_of_format_2_is_read_and_continued(tmp_path: Path, ran: list[tuple[int, int]]) -> None:
     path, model, call = tmp_path / "old.sqlite", "queueing.station", {"arrival_rate": [50, 80], "jobs": 40}

@@ -47,7 +47,7 @@ CORRECTED = {
     "links.failure_detector": "/params/(margin|window)",  # None now stands for the values of the detector
 }
 # No detector noticed the faults in the plan of this run, so it lacks an election. The sweep has no plan.
-CORRECTED_RUNS = {"consensus.leader_election": "fingerprint|messages|announcements|^/trace"}
+CORRECTED_RUNS = {"consensus.leader_election": "fingerprint|messages|announcements|^(/tables)?/trace"}
 SHARES_OF_YES = {
     "is_linearizable", "is_valid", "is_safe", "is_confirmed", "serializable", "strict_serializable",
     "gate_passed",

@@ -39,7 +39,7 @@ COMPUTED_ANEW = {
 }
 each_release = pytest.mark.parametrize("release", RELEASES)
 # Their models have a higher results_version than in 0.5.0.
-CORRECTED_SWEEPS = {"cluster", "components", "designs", "policy"}
+CORRECTED_SWEEPS = {"cluster", "components", "designs", "policy", "station"}
 pytestmark = pytest.mark.filterwarnings("ignore::distlab.DistlabWarning")  # said to whoever made the calls
 
 

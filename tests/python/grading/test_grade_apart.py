@@ -282,7 +282,7 @@ def test_a_graded_node_has_the_methods_of_random():
 
 def test_a_graded_node_may_record_but_not_end_its_run():
     def use(node):
-        return dl.Cluster([node], duration=0.1).run().valid
+        return dl.Cluster([node], invariants=[lambda nodes: True], duration=0.1).run().valid
 
     code = "class f(dl.Node):\n  RESULTS = {'wait [s]': []}\n  def on_start(self): "
     verdict, seen = graded_apart(use, code + "self.record('wait', 1)")

@@ -178,7 +178,7 @@ def test_what_a_lesson_expects_is_stored_but_not_shown(grid):
         "run",
         "run --table jobs",
         "sweep --reps 2",
-        "solve --vary servers=1:30 --target 'wait<=1' --reps 2",
+        "solve --vary servers=1:30 --target 'wait<=3ms' --reps 2",
         "sensitivity --vary servers=1:2 --points 16",
         "optimise --vary servers=1:2 --cost servers --runs-max 30",
     ],
