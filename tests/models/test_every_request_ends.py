@@ -230,7 +230,7 @@ CASES = {
 # Models with such a share or an arrival_rate that have no requests to follow, or no share of successes.
 EXEMPT = {
     "queueing.analytic": "a formula",
-    "queueing.quantile_pipeline": "see test_late_faults.py",
+    "queueing.quantile_pipeline": "see test_following_of_queues.py",
     "consensus.lease_lock": "see test_followed_trials.py",
     "services.overload_fluid": "a fixed point",
     "services.rate_limiter": "it decides each request when it arrives",

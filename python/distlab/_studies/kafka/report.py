@@ -313,13 +313,14 @@ class KafkaWhatIf(Judged):
             raise ValueError("there is no variant to compare with the base")
         label = label or self.labels[0]
         sides = [self._side(column, BASE), self._side(column, label)]
-        of_answers = intervals.between(what, *sides, intervals.Range(), self.confidence)
+        of_answers = intervals.between(what, sides[0], sides[1], intervals.Range(), self.confidence)
         rows = []
         for side, variant in zip(sides, (BASE, label), strict=True):
             failed = self._failed_shares(column, variant, self._bounds(label))
             estimate = [math.inf] * 4 if failed.any() else [side.value, *side.interval]
             rows.append(np.concatenate([estimate, side.influence, failed]))
-        return unanswered.contrast(what, *rows, of_answers, intervals.Range(), self.confidence)[:3]
+        base, changed = rows
+        return unanswered.contrast(what, base, changed, of_answers, intervals.Range(), self.confidence)[:3]
 
     def _failed_shares(self, column: str, label: str, bounds: unanswered.Bounds) -> Array:
         """The share of each run's writes that are infinitely slow in a column, as no assert bounds them."""

@@ -302,14 +302,14 @@ class Base:
                 raise self.mistake(error, f"variants.{label}" if changes else "parameters") from None
         if self.graph is None:
             return settings
+        place = f"variants.{label}"
         for key in changes:
             if label in self.graph.names and key in self.graph.columns:
                 advice = f"write {label}.{key} for this one, or rename the variant"
-                error = ValueError(f"{key} applies to all services; {advice}")
-                raise self.mistake(error, f"variants.{label}")
+                raise self.mistake(ValueError(f"{key} applies to all services; {advice}"), place)
             if all(f"{name}.{key}" in settings for name in self.graph.names):
-                error = ValueError(f"{key} has no effect, because every service sets its own")
-                raise self.mistake(error, f"variants.{label}")
+                reason = "because every service sets its own"
+                raise self.mistake(ValueError(f"{key} has no effect, {reason}"), place)
         try:
             found = self.graph.parameters(settings)
             if switched_cells := find_switched_cells(resolve(self.model, found)):

@@ -65,8 +65,10 @@ def cases_of(seed: int) -> tuple[Case, Case]:
 def _endless_transaction() -> Case:
     """A follower whose worker has spent the whole last minute on one transaction, so that it is busy."""
     load = {"followers": 1, "write_rate": 2, "reads": 0, "long_txn": 200, "sample_interval": INTERVAL}
-    load = {"apply_time": "exponential(0.9ms)"} | load
-    result = run("replication.leader_follower_store", **load, duration=100, keep="lag", seed=1)
+    replay = "exponential(0.9ms)"
+    result = run(
+        "replication.leader_follower_store", **load, apply_time=replay, duration=100, keep="lag", seed=1
+    )
     rows = result.table("lag")[2:9]
     positions = [int(rows[-1][name]) for name in ("written", "received", "flushed", "applied")]
     gaps = {stage: positions[k] - positions[k + 1] for k, stage in enumerate(STAGES)}
