@@ -173,7 +173,7 @@ static void a_crash_between_two_writes_of_a_step_keeps_the_first(void **unused)
     (void)unused;
     x.h = dlab_hosted_open(&(dlab_hosted_host){ .arg = found, .step = writes_twice }, &x.err);
     outcome o = simulate(&x, "nodes=1, fsync=10ms", "kind=crash, node=0, time=15ms, duration=1ms", 0, 1);
-    assert_int_equal(metrics_of(&o, 0)->verdict_code, DLAB_VERDICT_YES);
+    assert_int_equal(metrics_of(&o, 0)->verdict_code, DLAB_VERDICT_UNKNOWN); /* nothing is checked */
     assert_string_equal(found, "first");
     drop(&o);
     close_host(&x);
