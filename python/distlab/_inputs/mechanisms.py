@@ -45,11 +45,9 @@ def settle(
     settled_rows, tables, switched, idle, derived, capped = _core.settle_call(
         model.key, rows.reshape(-1), pool, tuple(chosen), exact, with_lengths
     )
-    if not switched:
-        tables = pool
     if switched or derived:
         rows = settled_rows.reshape(rows.shape)
-    return Settled(rows, list(tables), switched, dict(idle), derived, capped)
+    return Settled(rows, list(tables if switched else pool), switched, dict(idle), derived, capped)
 
 
 def list_idle(model: Model, rows: Array, pool: Sequence[Array], names: Collection[str]) -> dict[str, str]:

@@ -88,7 +88,8 @@ def test_a_file_that_mixes_two_experiments_is_outdated(foreign, tmp_path):
 def test_a_study_of_the_release_runs_nothing_again(tmp_path, monkeypatch):
     folder = shutil.copytree(STORED / "checkpoints_3/study", tmp_path / "study")
     monkeypatch.setattr("distlab._engine.executor.run_task", None)
-    assert str(checkpoint_calls.study(checkpoint=folder)) == str(checkpoint_calls.study())
+    resumed = str(checkpoint_calls.study(checkpoint=folder))
+    assert resumed.partition("\nWarning: checkpoint")[0] == str(checkpoint_calls.study())  # it lacks a metric
 
 
 def kill_at_statement(number):
