@@ -110,7 +110,8 @@ bool dlab_clients_warn(const dlab_clients *p, double warmup, double duration, ch
 dlab_client_rules dlab_client_rules_of(const dlab_clients *p, uint32_t servers)
 {
     const int64_t clients = dlab_client_count(p);
-    const double think = clients > 0 ? (double)clients / dlab_client_load(p) : 0;
+    const double think_max = 1e9; /* s; far beyond any run, and twice this fits into nanoseconds */
+    const double think = clients > 0 ? fmin((double)clients / dlab_client_load(p), think_max) : 0;
     return (dlab_client_rules){ .servers = servers,
                                 .clients = (uint32_t)clients,
                                 .keys = (uint32_t)p->keys,

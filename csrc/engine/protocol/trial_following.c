@@ -44,8 +44,9 @@ int dlab_trial_mute_following(dlab_trial *trial, dlab_trial_muting *muting)
 {
     const dlab_ctx *ctx = trial->world.ctx;
     uint32_t tables = 0;
-    for (int table = 0; table < 32; table++)
-        if (dlab_wants(ctx, table) && takes_outcomes(&ctx->model->outputs[table])) tables |= 1u << table;
+    const dlab_table *outputs = ctx->wanted != 0 ? ctx->model->outputs : NULL;
+    for (int table = 0; outputs != NULL && outputs[table].name != NULL; table++)
+        if (dlab_wants(ctx, table) && takes_outcomes(&outputs[table])) tables |= 1u << table;
     return dlab_trial_mute(trial, muting, tables);
 }
 
