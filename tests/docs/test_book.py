@@ -285,6 +285,7 @@ def test_the_python_page_has_every_public_name(book, pages):
 
 
 @pytest.mark.release
+@pytest.mark.tier("4")
 def test_the_site_has_the_ids_that_are_computed(book, pages):
     from generate import addresses
 

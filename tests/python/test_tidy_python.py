@@ -86,6 +86,7 @@ def may_import(module, name):
     return other in ORDER and ORDER.index(other) < ORDER.index(mine)
 
 
+@pytest.mark.tier("ci")
 def test_imports_point_down():
     """Inside of distlab, import the module that defines a name, from a package that stands before yours."""
     pairs = [(module, name) for module, names in imports().items() for name in sorted(names)]
