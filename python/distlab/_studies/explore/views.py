@@ -146,9 +146,9 @@ def footnotes(sweep: Sweep, names: Sequence[str]) -> list[str]:
 def estimates(sweep: Sweep, name: str, factor: float = 1) -> list[JsonObject]:
     """A column at each point, as the Estimate of `core.js`, with a note where it leaves out failures."""
     if sweep.column(name).choices:  # codes have no mean
-        each = sweep._singles(name).reshape(sweep.points, -1).astype(float).tolist()
-        shared = [one[0] if min(one) == max(one) else math.nan for one in each]
-        return [{"mean": code, "low": code, "high": code, "theory": math.nan} for code in shared]
+        by_point = sweep._singles(name).reshape(sweep.points, -1).astype(float).tolist()
+        common = [codes[0] if min(codes) == max(codes) else math.nan for codes in by_point]
+        return [{"mean": code, "low": code, "high": code, "theory": math.nan} for code in common]
     stats, found = sweep.stats(name), quantity.of_column(sweep, name)
     numbers = {key: np.ravel(stats[key]) for key in ("mean", "low", "high")}
     if sweep.column(name).is_verdict:  # 0 % would read as refuted where no run has decided it
