@@ -127,9 +127,11 @@ def _list_possibly_flat_axes(sweep: Sweep) -> list[int]:
     ]
 
 
-def check_warnings(model: Model, rows: Array, pool: Sequence[Array]) -> None:
-    """Issue the model's warnings about its parameters."""
-    _warn_in_groups(of_rows(model, rows, pool))
+def check_warnings(model: Model, rows: Array, pool: Sequence[Array]) -> Sequence[notices.Notice]:
+    """Issue the model's warnings about its parameters, and return them with those about idle settings."""
+    of_model = of_rows(model, rows, pool)
+    _warn_in_groups(of_model)
+    return of_model
 
 
 def _warn_in_groups(of_model: Sequence[notices.Notice]) -> None:

@@ -15,20 +15,24 @@ from distlab._inputs.parts.components import stored
 from distlab._inputs.setup_text import parameters_in
 from distlab._outputs.model_warnings import of_rows
 
+Design = tuple[Model, Array, Sequence[Array]]  # a model, rows of parameters, and the pool of their tables
 
-def find_idle_parts(
-    designs: Iterable[tuple[Model, Array, Sequence[Array]]], excused: Collection[str]
+
+def find_idle_parts(designs: Iterable[Design], excused: Collection[str]) -> list[Notice]:
+    """Return a notice for each such setting that is idle wherever it is given, unless it is `excused`."""
+    flat = ((model, np.ascontiguousarray(rows).reshape(-1), pool) for model, rows, pool in designs)
+    return select_idle_parts(((design, of_rows(*design, mask=True)) for design in flat), excused)
+
+
+def select_idle_parts(
+    reports: Iterable[tuple[Design, Sequence[Notice]]], excused: Collection[str]
 ) -> list[Notice]:
-    """Return a notice for each such setting that is idle wherever it is given, unless it is `excused`.
-
-    Each design is a tuple (model, parameter rows, pool of the tables that the rows refer to).
-    """
+    """Do the work of `find_idle_parts` for designs with flat rows, each with its model's warnings."""
     idle: dict[str, Notice] = {}
     effective = set(excused)
-    for model, given_rows, pool in designs:
-        rows = np.ascontiguousarray(given_rows).reshape(-1)
+    for (model, rows, pool), of_model in reports:
         open_points = _locate_settings(model, rows, pool)
-        for notice in of_rows(model, rows, pool, mask=True):
+        for notice in of_model:
             if notice.code == "unused":
                 idle.setdefault(notice.subject, notice._replace(points=()))
                 points = open_points.setdefault(notice.subject, set(range(rows.size)))

@@ -274,9 +274,9 @@ def enumerate(
     plan = resolve(model, params, single_for="dl.enumerate")
     model, seed = plan.model, check_seed(seed)
     row, limits = plan.rows.reshape(()), check_budget(budget)
-    check_warnings(model, row.reshape(1), plan.pool)
+    of_model = check_warnings(model, row.reshape(1), plan.pool)
     idle_settings = IdleSettings(plan)
-    idle_settings.refuse()
+    idle_settings.refuse(of_model)
     key = int(_core.row_keys(seed, 1, 1, True).flat[0])
     out = call_core(
         _core.enumerate,
