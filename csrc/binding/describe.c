@@ -13,6 +13,7 @@
 #include "engine/frame/condition.h"
 #include "engine/frame/frame.h"
 #include "engine/frame/guarantees.h"
+#include "engine/frame/lengths.h"
 
 const char *const dlab_py_type_names[] = {
     [DLAB_DOUBLE] = "double",       [DLAB_INT] = "int",
@@ -396,6 +397,15 @@ static PyObject *describe_outputs(dlab_py_state *state, dlab_py_model_info *info
     return list;
 }
 
+/* The names of the parameters that a call may derive. */
+static PyObject *describe_lengths(const dlab_py_model_info *info)
+{
+    const dlab_length_fields fields = dlab_length_fields_of(info->model, &info->params);
+    const char *const names[] = { fields.length != NULL ? fields.length->name : NULL,
+                                  fields.warmup != NULL ? fields.warmup->name : NULL, NULL };
+    return dlab_py_names(names, UINT32_MAX);
+}
+
 static PyObject *core_describe(PyObject *module, PyObject *args)
 {
     dlab_py_state *state = dlab_py_state_of(module);
@@ -430,6 +440,7 @@ static PyObject *core_describe(PyObject *module, PyObject *args)
         put(dict, "hosts_design", PyBool_FromLong(model->fit_design != NULL)) < 0 ||
         put(dict, "summary", split_names(model->summary)) < 0 ||
         put(dict, "bottleneck", split_names(model->bottleneck)) < 0 ||
+        put(dict, "lengths", describe_lengths(info)) < 0 ||
         put(dict, "shared_words", dlab_py_describe_shared_words(state, info)) < 0 ||
         put(dict, "roles", describe_roles(model)) < 0 ||
         put(dict, "adapter", describe_adapter(dlab_model_adapter(model))) < 0)

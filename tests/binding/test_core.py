@@ -83,7 +83,7 @@ def test_text_that_is_not_a_text():
 @pytest.mark.parametrize(
     "symbol, message",
     [
-        ("probe_old", "built for ABI 18.*compile it again"),
+        ("probe_old", "built for ABI 19.*compile it again"),
         ("probe_unnamed", "family.name"),
         ("probe_misnamed", "family.name"),
         ("probe_taken", "built-in"),
@@ -165,6 +165,7 @@ def test_describe_has_every_key():
             "hosts_design",
             "summary",
             "bottleneck",
+            "lengths",
             "shared_words",
             "roles",
             "adapter",

@@ -106,7 +106,7 @@ static void find_chance(const dlab_field *f, const char *row, const dlab_pool *p
 
 bool dlab_row_has_chance(const dlab_model *model, const void *params, const dlab_pool *pool)
 {
-    bool found = false;
+    bool found = model->hides_chance;
     visit_settings(model->params, params, pool, find_chance, &found);
     return found;
 }

@@ -8,7 +8,8 @@
 /* A checksum of all metrics of a run. */
 uint32_t dlab_run_checksum(const dlab_layout *metrics, const void *run);
 
-/* Is there a distribution that varies, or a probability of an event that all runs can have missed? */
+/* Is there a distribution that varies, a probability of an event that all runs can have missed, or chance
+ * that the model hides? */
 bool dlab_row_has_chance(const dlab_model *model, const void *params, const dlab_pool *pool);
 
 /* Has chance a part in these n rows of metrics? It has none only if they agree in everything, and the

@@ -27,8 +27,7 @@ static const double SHARING_COST_MAX = 10;
 /* --- The parameters that set the lengths */
 
 typedef struct length_fields {
-    const dlab_field *length; /* `duration`, or a number of arrivals */
-    const dlab_field *warmup; /* a time; with a number of arrivals, a share of them; NULL: there is none */
+    const dlab_field *length, *warmup; /* see dlab_length_fields */
     bool is_counted;
     bool is_length_free, is_warmup_free; /* the call has not chosen it, under any of its names */
 } length_fields;
@@ -65,17 +64,26 @@ static const char *count_name_of(const dlab_model *model)
     return model->time_scales != NULL || model->measured != NULL ? model->load.length : NULL;
 }
 
+dlab_length_fields dlab_length_fields_of(const dlab_model *model, const dlab_layout *params)
+{
+    const dlab_field *count = find_field(params, count_name_of(model), DLAB_INT);
+    if (count != NULL)
+        return (dlab_length_fields){ count, find_field(params, "warmup_fraction", DLAB_DOUBLE) };
+    return (dlab_length_fields){ find_field(params, "duration", DLAB_DOUBLE),
+                                 find_field(params, "warmup", DLAB_DOUBLE) };
+}
+
 static length_fields find_length_fields(const dlab_call *call)
 {
     const dlab_layout *params = call->params;
     const dlab_field *duration = find_field(params, "duration", DLAB_DOUBLE);
     const dlab_field *warmup = find_field(params, "warmup", DLAB_DOUBLE);
-    const dlab_field *count = find_field(params, count_name_of(call->model), DLAB_INT);
-    length_fields fields = { .length = count != NULL ? count : duration,
-                             .warmup =
-                                 count != NULL ? find_field(params, "warmup_fraction", DLAB_DOUBLE) : warmup,
-                             .is_counted = count != NULL };
-    fields.is_length_free = fields.length != NULL && !is_given(call, count) && !is_given(call, duration);
+    const dlab_length_fields of_model = dlab_length_fields_of(call->model, params);
+    length_fields fields = { .length = of_model.length,
+                             .warmup = of_model.warmup,
+                             .is_counted = of_model.length != duration };
+    fields.is_length_free =
+        fields.length != NULL && !is_given(call, fields.length) && !is_given(call, duration);
     fields.is_warmup_free = fields.warmup != NULL && !is_given(call, fields.warmup) &&
                             !is_given(call, warmup) &&
                             !is_given(call, find_field(params, "warmup_jobs", DLAB_INT));

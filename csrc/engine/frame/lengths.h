@@ -7,6 +7,14 @@
 #define DISTLAB_FRAME_LENGTHS_H
 #include "engine/frame/call.h"
 
+/* The parameters that a call may derive; NULL where the model has none. */
+typedef struct dlab_length_fields {
+    const dlab_field *length; /* `duration`, or a number of arrivals */
+    const dlab_field *warmup; /* a time; with a number of arrivals, a share of them */
+} dlab_length_fields;
+
+dlab_length_fields dlab_length_fields_of(const dlab_model *model, const dlab_layout *params);
+
 /* Derive the lengths that the call has not chosen. */
 int dlab_lengths_settle(const dlab_call *call, dlab_error *err);
 

@@ -14,7 +14,7 @@
 #include <distlab/warning.h>
 
 /* The version of the structs that a model shares with the library, and the oldest that it accepts. */
-enum { DLAB_ABI = 19, DLAB_ABI_OLDEST = 19 };
+enum { DLAB_ABI = 20, DLAB_ABI_OLDEST = 20 };
 
 /* Where the value of a design's parameter comes from, once its host has completed it. */
 typedef enum dlab_origin {
@@ -155,6 +155,14 @@ typedef struct dlab_model_rule {
 /* The rows of `rules`: DLAB_RULES({ .text = "Retries go to the same server.", .when = "retries" }). */
 #define DLAB_RULES(...) ((const dlab_model_rule[]){ __VA_ARGS__, { .text = NULL } })
 
+/* The value that a product gives a parameter, in place of that parameter's default. */
+typedef struct dlab_product_value {
+    const char *parameter; /* the choice that names products, such as "system" */
+    int product;           /* the number of the product among those choices */
+    const char *name;
+    double value;
+} dlab_product_value;
+
 typedef struct dlab_model {
     uint32_t abi;       /* DLAB_ABI */
     const char *name;   /* "queueing.station" */
@@ -264,6 +272,11 @@ typedef struct dlab_model {
     /* Of such a host: the codes that name its bottleneck, with spaces between them. A point has the value
      * that most of its runs have. NULL: none. */
     const char *bottleneck;
+    /* A call that names the product at all its points gets these values, unless it has chosen or needs
+     * others. Ended by a NULL name; NULL: none. */
+    const dlab_product_value *product_values;
+    /* Its runs can draw random numbers that no parameter shows, as a user's function does. */
+    bool hides_chance;
 } dlab_model;
 
 /* The number of an output table, or -1 with the error set. Unless a table has that name, "series" is the

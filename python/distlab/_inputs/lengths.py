@@ -13,12 +13,6 @@ if TYPE_CHECKING:
     from distlab._base.aliases import Array
     from distlab._inputs.model import Model
 
-# The parameters that the core may derive.
-NAMES = (
-    *("duration", "jobs", "request_count", "commands", "events", "ids", "sagas", "transaction_count"),
-    *("warmup", "warmup_fraction"),
-)
-
 
 def are_derived(model: Model) -> bool:
     """Whether the core derives this model's lengths. The parameters of a user's code mean what it likes."""
@@ -52,8 +46,7 @@ def list_to_state(model: Model, rows: Array, pool: Sequence[Array], names: Colle
 
 def list_free(model: Model, chosen: Collection[str]) -> list[str]:
     """Return the lengths that a call with these parameters leaves to the core."""
-    names = (name for name in NAMES if name in model.fields and name not in chosen)
-    return [name for name in names if model.field(name).type in ("double", "int") and are_derived(model)]
+    return [name for name in model._about.lengths if name not in chosen and are_derived(model)]
 
 
 def derive_for_new_points(

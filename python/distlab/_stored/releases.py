@@ -85,6 +85,7 @@ CHANGES: list[Change] = [
     Change("0.6.0", "messaging.outbox_relay", "broker_error", "0.0001"),
     Change("0.6.0", "messaging.outbox_relay", "drain_limit", "86400", (ALONE,)),
     Change("0.6.0", "messaging.event_store", "retries", "3"),
+    Change("0.6.0", "transactions.engine", "isolation", "snapshot"),  # now that of `system`
     Change("0.6.0", "transactions.engine", "write_conflict", "first_updater"),
     Change("0.6.0", "transactions.engine", "deadlock_timeout", "0"),
     Change("0.6.0", "transactions.engine", "lock_timeout", "1"),

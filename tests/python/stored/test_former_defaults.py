@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from distlab._diagnostics.unused import IdleSettings
+from distlab._diagnostics.collect import refuse_idle
 from distlab._inputs.call import resolve
 from distlab.lesson._corrections import CORRECTIONS
 
@@ -60,5 +60,6 @@ def test_the_former_defaults_are_accepted_and_switch_nothing_else_on(read, least
     assert len(advice) >= least_count
     for model, old_call, new_call in advice:
         plan = resolve(model, new_call)
-        IdleSettings(plan).refuse()
-        assert plan.switched == resolve(model, old_call).switched, (model, new_call)
+        refuse_idle(plan)
+        switched = [name for name in resolve(model, old_call).switched if name not in new_call]
+        assert plan.switched == switched, (model, new_call)

@@ -483,9 +483,10 @@ typedef struct dlab_transactions_engine_params {
     int32_t bug;
     unsigned char padding_1[4];
     /* Whose rules the level follows in detail, and whose defaults write_conflict, deadlock_timeout and
-     * lock_timeout have. postgresql: reads for update skip the rows that they cannot see, and ssi uses
-     * predicate locks and aborts as soon as it can; mysql and mariadb: InnoDB's locks on rows and gaps, a
-     * snapshot at the first plain read, and the smallest transaction as the victim of a deadlock. */
+     * lock_timeout have. postgresql: the level is read_committed unless the call names or needs another,
+     * reads for update skip the rows that they cannot see, and ssi uses predicate locks and aborts as soon
+     * as it can; mysql and mariadb: InnoDB's locks on rows and gaps, a snapshot at the first plain read,
+     * and the smallest transaction as the victim of a deadlock. */
     int32_t system;
     /* [0 .. 1e+09] Largest table that statements read by a sequential scan, which takes a predicate lock
      * on the whole table. They read a larger one through its index. The table of a script counts as ten

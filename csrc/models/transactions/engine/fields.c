@@ -66,11 +66,13 @@ const dlab_field dlab_db_fields[] = {
 #define PRODUCT(...) DLAB_FIELD(dlab_db_product, __VA_ARGS__)
 const dlab_field dlab_db_product_fields[] = {
     PRODUCT(system, .choices = DLAB_NAMES(DB_SYSTEMS), .group = "Products", .label = "Database system",
-            .doc = "Whose rules the level follows in detail, and whose defaults write_conflict, "
-                   "deadlock_timeout and lock_timeout have. postgresql: reads for update skip the rows that "
-                   "they cannot see, and ssi uses predicate locks and aborts as soon as it can; mysql and "
-                   "mariadb: InnoDB's locks on rows and gaps, a snapshot at the first plain read, and the "
-                   "smallest transaction as the victim of a deadlock."),
+            .doc =
+                "Whose rules the level follows in detail, and whose defaults write_conflict, "
+                "deadlock_timeout and lock_timeout have. postgresql: the level is read_committed unless the "
+                "call names or needs another, reads for update skip the rows that "
+                "they cannot see, and ssi uses predicate locks and aborts as soon as it can; mysql and "
+                "mariadb: InnoDB's locks on rows and gaps, a snapshot at the first plain read, and the "
+                "smallest transaction as the victim of a deadlock."),
     PRODUCT(seq_scan_rows, .dflt = 452, .min = 0, .max = 1e9, .low = 0, .high = 1e5,
             .label = "Row limit for sequential scans",
             .doc = "Largest table that statements read by a sequential scan, which takes a predicate lock on "

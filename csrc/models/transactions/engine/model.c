@@ -293,6 +293,12 @@ static const dlab_when varying[] = {
     DLAB_WHEN_END,
 };
 
+/* PostgreSQL's default_transaction_isolation. InnoDB's REPEATABLE READ is the model's own default. */
+static const dlab_product_value product_values[] = {
+    { .parameter = "system", .product = DB_POSTGRESQL, .name = "isolation", .value = DB_READ_COMMITTED },
+    { .name = NULL },
+};
+
 const dlab_model dlab_transactions_engine = {
     DLAB_DESCRIPTOR,
     .name = "transactions.engine",
@@ -304,6 +310,7 @@ const dlab_model dlab_transactions_engine = {
     .main_results = "abort_fraction",
     .conditions = conditions,
     .varying = varying,
+    .product_values = product_values,
     .guarantees = guarantees,
     .omissions =
         DLAB_OMISSIONS({ .times = "latency", .what = "transactions fail", .counted = "those that commit" },

@@ -228,3 +228,24 @@ def test_the_matrix_says_which_version_a_row_stands_for() -> None:
     assert version in repr(matrix) and version in matrix._repr_html_()
     assert dl.anomaly_matrix({"mine": changed}).versions == {"mine": "not measured"}
     assert "version" not in repr(dl.anomaly_matrix(["ssi"]))
+
+
+def test_postgresql_loses_an_update_at_its_default_level() -> None:
+    lost_update = {"script": "r1[x] r2[x] w1[x] c1 w2[x] c2", "system": "postgresql"}
+    assert dl.run(MODEL, **lost_update).params["isolation"] == "read_committed"
+    # Of the 20 interleavings, only the two serial ones let a read see the other's commit.
+    assert dl.run(MODEL, **lost_update).lost_update == 18
+    assert dl.run(MODEL, **lost_update, isolation="snapshot").lost_update == 0
+
+
+@pytest.mark.parametrize(
+    ("settings", "level"),
+    [
+        ({"system": "postgresql", "page_rows": 2}, "snapshot"),
+        ({"system": "postgresql", "row_bytes": 64}, "ssi"),
+        ({"system": ["postgresql", "mysql"]}, "snapshot"),
+        ({"system": "postgresql", "keys": [10, 20]}, "read_committed"),
+    ],
+)
+def test_a_product_leaves_the_level_that_a_call_needs(settings: dict[str, Any], level: str) -> None:
+    assert dl.sweep(MODEL, **settings, transaction_count=20, reps=1).params["isolation"] == level
