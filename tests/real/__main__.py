@@ -7,6 +7,7 @@ try      measure the first setting of each experiment
 repeat   measure all settings
 measure  the same, and store the results; a new setting needs a committed prediction
 check    get the programs of the live experiments, repeat those, and fail where the model misses anew
+show     print the stored procedures and figures, with their first predictions and today's
 score    count how many predictions of the test bed were close, the first ones and today's
 
 A SYSTEM can also be a witness in virtual time; see witnesses/README.md.
@@ -17,10 +18,11 @@ from __future__ import annotations
 import argparse
 import signal
 import sys
+import textwrap
 import time
 import traceback
 import warnings
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from functools import partial
 
 import distlab as dl
@@ -123,6 +125,28 @@ def print_scores(name: str | None) -> None:
     print(text_table(lines, testbed_scores.HEAD, width=240))
 
 
+def show(name: str, keys: Sequence[str]) -> None:
+    """Print the stored experiments of a system that `keys` names, or else all of them."""
+    for key, experiment in records.read(name)["experiments"].items():
+        rows = [row for row in dl.measurements(name) if row.experiment == key]
+        if not rows or (keys and key not in keys):
+            continue
+        print(f"\n{name} {key}, against {experiment['model']}\n{textwrap.fill(experiment['text'], 110)}")
+        if "stress" in experiment:
+            print(f"Under stress: {experiment['stress']}, as asked in {experiment['asked']}")
+        print(*dict.fromkeys(f"Version {row.version} on {row.machine}, {row.date}" for row in rows), sep="\n")
+        head = ("real", "runs", "first", "today", "agrees", "figure", "setting")
+        print(text_table(map(list_cells, rows), head, width=400))
+
+
+def list_cells(row: dl.Measurement) -> tuple[object, ...]:
+    first = "" if row.first is None else row.predicted_text(row.first)
+    agrees = "" if row.kind == "readings" else "yes" if row.agrees else "NO"
+    runs = "" if row.kind in ("steps", "readings") else len(row.values)
+    real = " ".join(f"{value:.4g}" for value in row.values) if row.kind == "readings" else row.real_text()
+    return real, runs, first, row.predicted_text(row.simulated), agrees, row.text, row.setting_text()
+
+
 def one_system(name: str, args: argparse.Namespace) -> bool:
     if name in witness_names():
         if args.experiments or args.old or args.new or args.seed is not None:
@@ -132,6 +156,9 @@ def one_system(name: str, args: argparse.Namespace) -> bool:
     product = system(name)
     if unknown := [key for key in args.experiments if key not in product.experiments]:
         sys.exit(f"{name} has no experiment {unknown[0]}; it has {', '.join(product.experiments)}")
+    if args.command == "show":
+        show(name, args.experiments)
+        return True
     if args.command == "draw":
         draw(name, product, args.seed)
         return True
@@ -161,7 +188,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(
         "real", description=__doc__, formatter_class=argparse.RawTextHelpFormatter
     )
-    commands = ("get", "predict", "draw", "try", "repeat", "measure", "check", "score")
+    commands = ("get", "predict", "draw", "try", "repeat", "measure", "check", "show", "score")
     parser.add_argument("command", choices=commands)
     parser.add_argument("system", nargs="?", choices=every_name)
     parser.add_argument("experiments", nargs="*")

@@ -8,6 +8,7 @@ import pytest
 import distlab as dl
 from distlab._real import records
 from distlab._real.testbed_scores import TESTBED
+from real import __main__ as command
 from real import trials
 from real.experiment import names, system
 
@@ -78,6 +79,15 @@ def test_a_figure_that_agrees_only_by_a_wide_interval_is_stated_with_its_cause()
     near, far = replace(row, simulated=15), replace(row, simulated=5)
     assert near.agrees and far.agrees
     assert dl.Measurements([near, far]).differences == (str(far),) and str(far).endswith("Why.")
+
+
+def test_the_command_shows_each_figure_with_its_first_prediction(capsys):
+    command.show("rabbitmq", ["overload"])
+    lines = capsys.readouterr().out.splitlines()
+    for row in dl.measurements("rabbitmq", "overload"):
+        (line,) = (line for line in lines if row.text in line and line.endswith(row.setting_text()))
+        assert line.startswith(row.real_text()) and row.predicted_text(row.first) in line
+        assert (" NO " in line) == (not row.agrees)
 
 
 def test_nine_of_ten_figures_agree():

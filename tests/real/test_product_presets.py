@@ -189,6 +189,14 @@ def test_the_readme_has_the_headline_of_the_generated_page():
     assert headlines and [headline for headline in headlines if headline not in readme] == []
 
 
+def test_the_generated_page_states_each_known_difference_once():
+    sections = re.split(r"^### (.+)\n", (ROOT / "docs/real.md").read_text(), flags=re.MULTILINE)
+    text_by_title = dict(zip(sections[1::2], sections[2::2], strict=True))
+    for row in dl.measurements("cassandra"):  # its figures share their reasons
+        for sentence in row.difference.split(". ") if row.differs else ():
+            assert text_by_title["Cassandra"].count(sentence) == 1, sentence
+
+
 @pytest.mark.filterwarnings("error")
 def test_a_preset_in_an_axis_is_refused_only_for_what_the_user_has_changed():
     def sweep(**changes):

@@ -6,7 +6,7 @@
     docs/reference/words.md                  the shared words, and how each model converts them
     docs/reference/c_api.md                  functions of the C library, from the comments of its headers
     docs/reference/policies.md               methods and inputs of the decisions that a policy can make
-    docs/real.md, real.svg                   the models beside the measurements of real programs
+    docs/real.md, real.svg                   the scores of the models against real programs and libraries
     docs/reference/presets.md                the stories, and the settings that the presets of products take
     docs/reference/python.md, commands.md    the Python interface and the commands
 

@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 import functools
+import re
 from collections.abc import Iterable, Sequence
-from typing import Any
 
 import distlab as dl
-from distlab._base import units
 from distlab._base.aliases import JsonObject
 from distlab._inputs.story_presets import STORIES
 from distlab._real import records, testbed_scores, witness_scores
@@ -15,44 +14,64 @@ from distlab._real.products import PRODUCTS
 from generate import markdown, real_picture, witnesses
 
 NOTICE = "<!-- Written by `make generate` from python/distlab/_real; do not edit. -->"
-WHOLE_SYSTEMS = ("load_test", "web_stack")  # systems built from programs that are also measured on their own
+# Systems that are built from programs which are also measured on their own.
+WHOLE_SYSTEMS = {
+    "load_test": "`dl.fit` gets a server's latencies at low loads, and predicts the load at which they rise. "
+    "Only these experiments depend on the speed of a loaded server.",
+    "web_stack": "nginx passes requests to a service with retries, which reads from PostgreSQL through "
+    "Redis. The model gets the measured time of a query. With the nominal time, of which the pause and the "
+    "timeout are multiples, its latency in an outage has a sharp peak.",
+}
 # The number of models. It is hard-coded, as in the README, so that adding a model does not change this page.
 MODELS = 65
-RULE = """\
-The table counts a figure only if its prediction was committed before the program was measured. It counts
-that first prediction, even if the model has been corrected since. Zeros and constants that the model hit
-exactly, such as a granted time to live, are left out. No model has a fitted factor, except in the
-[load test](#load-test), which tests `dl.fit`."""
-STRESS = """\
-These experiments come from public questions of each product's users, about saturation, repeated faults,
-partial failures and recovery. No model had been corrected on them, so they are the best guide here to a
-question of your own. They are no random sample: the procedures were written with the models' documentation
-at hand, and questions for which no model gives a figure were dropped.
+SCORES = """\
+"Today" scores the present models. They were corrected with many of these figures in view, so only the
+first predictions show how well they predict. Those were stored before the measurement, and are never
+changed."""
+METHOD = """\
+### On servers
 
-The column "today" shows where a model has been corrected since. "By the interval" marks a prediction that is
-over 15 % off but within the noise of the measurement; the counts above take it as a miss."""
-FIRST = """\
-Most of these are new numbers in experiments on which the models had been corrected: an easier test."""
-ON_TESTBED = """\
+A real figure is the mean of its runs. It **agrees** if the model's mean is within 15 % of it, or within its
+95 % interval. Zeros and constants that the model hits exactly, such as a granted time to live, are not
+counted. A verdict, such as "no record is lost", must be the same, and so must 99 % of a script's outcomes.
+Nothing is fitted, except in the [load test](#load-test) and for the time of a failover in [Kafka](#kafka).
+
+Experiments **under stress** come from public questions of each product's users, about saturation, repeated
+faults, partial failures and recovery. No model had been corrected on them, so their first predictions are the
+best guide to a question of your own. They are no random sample: the procedures were written with the models'
+documentation at hand, and questions for which no model gives a figure were dropped. Most other first
+predictions are new settings of experiments on which the models had been corrected, which is an easier test.
+
+The programs ran on one machine with two cores (AMD EPYC or Intel Xeon) and Linux, with relays as slow or cut
+links, and without fsync. Prometheus's rules ran in `promtool`, on simulated time.
+
+### On the test bed
+
 These experiments put a store's design on the [test bed](reference/testbed.md), with the machines, load and
-faults of the real servers. "First" counts the predictions that were stored before the measurement, and
-"today" those of the present models. The models were corrected with the earlier measurements in view, so only
-the rows "first" show how well they predict. Settings with a seed were drawn at random.
+faults of the real servers. Their fsyncs were delayed to a set time. The rules are the same, but "within 15 %"
+compares a throughput as the time for each write.
 
-A throughput is compared as the time for each write. "With noise" allows 15 % plus two standard errors of the
-measurement. "Too hopeful" counts the figures that the test bed makes look better than they are by more than
-a factor of two. Figures that are 0 or 100 % on both sides are left out. [The experiments](#the-experiments)
-has each figure."""
-ALL = """\
-These tables show today's models. They were corrected with many of these figures in view, so agreement here
-does not show that they predict.
+### In virtual time
 
-A real figure is the mean of its runs, with the 95 % interval of that mean in brackets. A figure agrees if
-the model's mean is within 15 % of the real mean, or within that interval. A verdict, such as "no record is
-lost", agrees if it is the same. Scripts and other exact outcomes are compared one by one."""
+A real library runs on a virtual clock, in random scenarios with faults, and the model runs the same scenarios
+40 times each. In a **replay**, the library gets the very events of each run of the model instead. The library
+makes the decisions, but the network, disks and clients around it are our own. So these figures test a model's
+rules, and cannot be compared with those of real servers.
+
+A figure **agrees** within 15 % plus two standard errors of the difference. Figures that are near zero on both
+sides are not counted, and the whole answer of a replay, such as all rows of a join, must be equal.
+"Today" is the latest draw of scenarios. The first predictions are those of the first draw.
+
+### Not measured
+
+No physical disk was measured, and no other product that distlab names, such as Oracle, DynamoDB, Spanner,
+MongoDB and Envoy. What it says about them comes from their documentation."""
+EXPERIMENTS = """\
+Each section lists the figures that do not agree, or are off by a factor above 1.5, with the reason.
+Presets and reports repeat them where they apply. Each preset's link says what its model leaves out."""
 USE = """\
-`dl.measurements` returns every figure of this page with its single runs, and a plot of a sweep takes them
-as `real=`:
+`dl.measurements` returns each figure of the real programs with its single runs, and a plot of a sweep takes
+them as `real=`:
 
 ```python
 import distlab as dl
@@ -72,18 +91,9 @@ fit = dl.fit("services.graph", load_test, vary={"service.mean": ("10ms", "1s")},
 fit.load_at("latency_p99", times=2)     # the load at which p99 doubles
 ```
 
-[Presets](reference/presets.md#products) lists the settings that each preset takes. `make real
-SYSTEM=etcd` repeats the experiments on your machine; `tests/real/README.md` has the details. `make test`
-holds the models against the stored measurements."""
-NOT_MEASURED = """\
-More products were checked as [libraries in virtual time](#libraries-in-virtual-time).
-
-**Not measured:** every other product that distlab names, among them Oracle, DynamoDB, Spanner,
-MongoDB and Envoy. What it says about them comes from their documentation. The measured programs ran on
-one machine, with relays as slow or cut links. They ran without fsync or, [on the test
-bed](#on-the-test-bed), with fsyncs that were delayed to a set time; no physical disk was measured.
-Prometheus's rules ran in `promtool`, on simulated time.
-Only the load test depends on the speed of a loaded server."""
+In `tests/` of a checkout, `python -m real show etcd` prints the procedure of each experiment, and each figure
+with its first prediction and today's. It also takes a library, such as `grpc`. `make real SYSTEM=etcd`
+repeats the experiments on your machine; `tests/real/README.md` has the details."""
 INTRODUCTION = """\
 A preset is a set of parameters that knows its model. This page lists the [stories](#stories) and the
 [products](#products). The incidents of `services.graph` are in
@@ -114,19 +124,18 @@ def table(head: Sequence[str], rows: Iterable[Sequence[object]]) -> str:
     return markdown.table([*map(_escaped, head)], ([*map(_escaped, row)] for row in rows))
 
 
-def _of_kind(rows: Iterable[dl.Measurement], kind: str) -> list[dl.Measurement]:
-    return [row for row in rows if row.kind == kind]
-
-
 def _share(agreeing: Sequence[bool]) -> str:
     return f"{sum(agreeing)} of {len(agreeing)}" if agreeing else ""
 
 
+def _is_counted(row: dl.Measurement, predicted: float | None) -> bool:
+    """Return whether a figure counts in a score: it is a number, and no constant that was hit exactly."""
+    return row.kind == "number" and set(row.values) != {predicted}
+
+
 def forecasts(rows: Iterable[dl.Measurement]) -> list[dl.Measurement]:
-    """Return the figures predicted before their measurement, except constants that were predicted exactly."""
-    return [
-        row for row in _of_kind(rows, "number") if row.first is not None and set(row.values) != {row.first}
-    ]
+    """Return the counted figures that were predicted before their measurement."""
+    return [row for row in rows if row.first is not None and _is_counted(row, row.first)]
 
 
 def is_close(row: dl.Measurement, predicted: float | None) -> bool:
@@ -151,16 +160,6 @@ def _on_testbed(row: dl.Measurement) -> bool:
 
 def _score(rows: Iterable[dl.Measurement]) -> str:
     return _share([is_close(row, row.first) for row in forecasts(rows)])
-
-
-def counts(rows: Sequence[dl.Measurement]) -> dict[str, str]:
-    """How many first predictions were within 15 %."""
-    return {
-        "under stress": _score(filter(_stress, rows)),
-        "on the test bed": _score(row for row in rows if _on_testbed(row) and not _stress(row)),
-        "others": _score(row for row in rows if not _stress(row) and not _on_testbed(row)),
-        "together": _score(rows),
-    }
 
 
 def headline() -> str:
@@ -194,157 +193,138 @@ def testbed_headline() -> str:
     )
 
 
-def _verdict(row: dl.Measurement, predicted: Any) -> str:
-    if row.kind == "number" and is_close(row, predicted):
-        return "yes"
-    if not row.holds(predicted):
-        return "NO"
-    return "by the interval" if row.kind == "number" else "yes"
-
-
-def _first(rows: Iterable[dl.Measurement]) -> str:
-    predicted_rows = [row for row in rows if row.first is not None]
-    has_corrections = any(row.first != row.simulated for row in predicted_rows)
-    head = [
-        "experiment",
-        "figure",
-        "setting",
-        "predicted",
-        "real",
-        "agrees",
-        *(["today"] if has_corrections else []),
-    ]
-    lines = [
-        [f"{row.title}: {row.experiment}", row.text, row.setting_text()]
-        + [row.predicted_text(row.first), row.real_text(), _verdict(row, row.first)]
-        + [row.predicted_text(row.simulated) if row.first != row.simulated else ""]
-        for row in predicted_rows
-    ]
-    return table(head, [line[: len(head)] for line in lines])
-
-
-def _compared(rows: Sequence[dl.Measurement]) -> str:
-    lines = [
-        (row.text, row.setting_text(), len(row.values) if row.kind != "steps" else "", row.real_text())
-        + (row.predicted_text(row.simulated), _verdict(row, row.simulated))
-        for row in rows
-    ]
-    head = ("figure", "setting", "runs", "real", "distlab", "agrees")
-    if not any(map(_on_testbed, rows)):
-        return table(head, lines)
-    first = ["" if row.first is None else row.predicted_text(row.first) for row in rows]
-    return table((*head, "first"), [(*line, text) for line, text in zip(lines, first, strict=True)])
-
-
-def _readings(columns: Sequence[dl.Measurement]) -> str:
-    cells = [
-        [
-            units.quantity(value, column.unit, "ms" if column.unit == "s" else None, 3)
-            for value in column.values
-        ]
-        for column in columns
-    ]
-    return table([column.text for column in columns], zip(*cells, strict=True))
-
-
-def _system(name: str) -> list[str]:
-    record, rows = records.read(name), dl.measurements(name)
-    versions = dict.fromkeys(f"{row.version} on {row.machine}, {row.date}" for row in rows)
-    parts = [f"### {record['title']}{_qualifier(name)}", f"Version {'; '.join(versions)}."]
-    for key, experiment in record["experiments"].items():
-        experiment_rows = [row for row in rows if row.experiment == key]
-        if not experiment_rows:
-            continue
-        stress_note = (
-            f"; {experiment['stress']}, [as asked]({experiment['asked']})" if "stress" in experiment else ""
-        )
-        parts.append(f"**{key}** (`{experiment['model']}`{stress_note}). {_escaped(experiment['text'])}")
-        parts.append(
-            _readings(experiment_rows)
-            if _of_kind(experiment_rows, "readings")
-            else _compared(experiment_rows)
-        )
-    return parts
-
-
-def _qualifier(system: str) -> str:
-    return f", {system.partition('_')[2]}" if "_" in system and system not in WHOLE_SYSTEMS else ""
-
-
-def _only_by_interval(rows: Sequence[dl.Measurement]) -> list[str]:
-    """Return Markdown on the figures that agree only because of a wide interval, listing the far-off ones."""
-    wide = [row for row in _of_kind(rows, "number") if row.agrees and not is_close(row, row.simulated)]
-    far = [row for row in wide if row.differs]
-    text = (
-        f"{len(wide)} more figures are over 15 % off, but within the interval of their few real runs. These "
-        f"are off by a factor above {records.FAR}, so their agreement shows little."
-    )
-    return [
-        text,
-        "\n".join(f"- {_escaped(row)}" for row in far),
-    ]
-
-
-def _differences(rows: Sequence[dl.Measurement]) -> list[str]:
-    misses = [f"- {_escaped(row)}" for row in rows if not row.agrees]
-    left_out: dict[str, dict[str, None]] = {}
-    for product in PRODUCTS.values():
-        left_out.setdefault(product.title, {}).update(dict.fromkeys(product.left_out))
-    omissions = [f"- **{title}.** {_escaped(' '.join(texts))}" for title, texts in left_out.items() if texts]
-    return [
-        "These figures miss. Presets and reports repeat them where they apply.",
-        "\n".join(misses),
-        *_only_by_interval(rows),
-        "The models leave out the following.",
-        "\n".join(omissions),
-    ]
-
-
 def _versions(rows: Iterable[dl.Measurement]) -> str:
     return ", ".join(dict.fromkeys(part for row in rows for part in row.version.split(", ")))
 
 
-def report() -> str:
-    rows = dl.measurements()
-    measured = dict.fromkeys(row.system for row in rows)
-    titles = {name: records.read(name)["title"] + _qualifier(name) for name in measured}
-    products = len({row.title for row in rows if row.system not in WHOLE_SYSTEMS})
-    summary = [
-        [title, _versions(system_rows), *counts(system_rows).values()]
-        for name, title in titles.items()
-        for system_rows in [dl.measurements(name)]
+def _list_code(names: Iterable[str]) -> str:
+    return ", ".join(f"`{name}`" for name in dict.fromkeys(names))
+
+
+def _list_scores(rows: Sequence[dl.Measurement]) -> list[str]:
+    """Return the last three cells of a row of the table of scores."""
+    counted = [row for row in rows if _is_counted(row, row.simulated)]
+    first = _score(rows)
+    if under_stress := _score(filter(_stress, rows)):
+        first += f"; under stress {under_stress}"
+    close = _share([is_close(row, row.simulated) for row in counted])
+    return [_share([row.agrees for row in counted]), close, first]
+
+
+def _tabulate_scores(rows_by_title: dict[str, list[dl.Measurement]]) -> str:
+    lines = []
+    for method, is_on_testbed in (("servers", False), ("test bed", True)):
+        of_method = []
+        for title, rows in rows_by_title.items():
+            if chosen := [row for row in rows if _on_testbed(row) == is_on_testbed]:
+                lines.append([f"[{title}](#{markdown.slug(title)})", method, *_list_scores(chosen)])
+                of_method += chosen
+        lines.append(["*together*", method, *_list_scores(of_method)])
+    head = ("system", "method", "agree today", "within 15 % today", "first predictions within 15 %")
+    return markdown.table(head, [*lines, *witnesses.list_scores()])
+
+
+def _describe_misses(rows: Sequence[dl.Measurement]) -> str:
+    """Say which figures these are, and how far off the model is."""
+    texts = dict.fromkeys(row.text for row in rows)
+    experiments = _list_code(row.experiment for row in rows)
+    subject = _escaped(*texts) if len(texts) == 1 else f"{len(rows)} figures"
+    ratios = sorted(row.simulated / row.real for row in rows if row.real and row.simulated is not None)
+    if not ratios:
+        return f"**{subject}** in {experiments}."
+    extent = " to ".join(dict.fromkeys(f"{ratio:.2g}" for ratio in (ratios[0], ratios[-1])))
+    proviso = "" if len(ratios) == len(rows) else ", where that is not 0"
+    return f"**{subject}** in {experiments}: the model gives {extent} times the real value{proviso}."
+
+
+def _list_differences(rows: Sequence[dl.Measurement]) -> str:
+    """Return a list with an item for each reason why figures differ.
+
+    A figure's text can join several reasons, and add details to them. A sentence is a reason if some text
+    begins with it; any other sentence is a detail of the reason before it.
+    """
+    missed = [(row, re.split(r"(?<=\.) (?=[A-Z])", row.difference)) for row in rows if row.differs]
+    sentences_by_reason: dict[str, list[str]] = {sentences[0]: [] for _, sentences in missed}
+    for _, sentences in missed:
+        for sentence in sentences:
+            if sentence in sentences_by_reason:
+                reason = sentence
+            sentences_by_reason[reason].append(sentence)
+    items = []
+    for reason, stated in sentences_by_reason.items():
+        figures = _describe_misses([row for row, sentences in missed if reason in sentences])
+        items.append(f"- {figures} {_escaped(' '.join(dict.fromkeys(stated)))}")
+    return "\n".join(items)
+
+
+def _link_presets(systems: set[str]) -> str:
+    """Return links to the sections of the page of presets that describe these systems."""
+    links = [
+        f"[{_list_code(names)}](reference/presets.md#{markdown.slug(', '.join(names))})"
+        for names in _group_presets()
+        if PRODUCTS[names[0]].system in systems
     ]
+    return ", ".join(links)
+
+
+def _describe_system(title: str, rows: Sequence[dl.Measurement]) -> list[str]:
+    sentences = [f"Measured: {_versions(rows)}. Models: {_list_code(row.model for row in rows)}."]
+    if rows[0].system in WHOLE_SYSTEMS:
+        sentences.append(WHOLE_SYSTEMS[rows[0].system])
+    for system in dict.fromkeys(row.system for row in rows):
+        experiments = _list_code(row.experiment for row in rows if row.system == system)
+        sentences.append(f"Experiments of `{system}`: {experiments}.")
+    if exact := [row.agrees for row in rows if row.kind in ("verdict", "steps")]:
+        sentences.append(f"Of the verdicts and scripts, {_share(exact)} agree.")
+    if too_hopeful := _count_too_hopeful({row.system for row in rows}):
+        sentences.append(f"The test bed is too hopeful by a factor above two in {too_hopeful} figures.")
+    if links := _link_presets({row.system for row in rows}):
+        sentences.append(f"Presets: {links}.")
+    return [f"### {title}", " ".join(sentences), _list_differences(rows) or "No figure differs."]
+
+
+def _count_too_hopeful(systems: Iterable[str]) -> int:
+    return sum(
+        group.score(first=False).too_hopeful
+        for system in systems
+        for group in testbed_scores.list_groups(system, records.read(system))
+        if not group.is_total
+    )
+
+
+def report() -> str:
+    rows_by_title: dict[str, list[dl.Measurement]] = {}
+    for row in dl.measurements():
+        rows_by_title.setdefault(row.title, []).append(row)
+    products = len(rows_by_title) - len(WHOLE_SYSTEMS)
     parts = [
         NOTICE,
         "# How close to the real thing?",
         f"The same experiments ran on {products} real programs and on the models. **{headline()}**",
         f"The [test bed](#on-the-test-bed) was measured against real stores. **{testbed_headline()}**",
-        f"Of all first predictions, with the misses of earlier releases, {_score(rows)} are within 15 %.",
         "![Each first prediction against its measurement, and their ratio for each system](real.svg)",
-        RULE,
-        table(["system", "version", *counts(rows)], [*summary, ["all", "", *counts(rows).values()]]),
-        "Models with such figures: " + ", ".join(sorted({f"`{row.model}`" for row in forecasts(rows)})) + ".",
-        NOT_MEASURED,
+        "## Scores",
+        SCORES,
+        _tabulate_scores(rows_by_title),
+        "## Method",
+        METHOD,
         "## Use the measurements",
         USE,
-        "## On the test bed",
-        ON_TESTBED,
-        table(testbed_scores.HEAD, testbed_scores.tabulate(records.systems())),
-        *witnesses.describe_all(),
-        "## Predicted first",
-        "### Under stress",
-        STRESS,
-        _first(filter(_stress, rows)),
-        "### Others",
-        FIRST,
-        _first(row for row in rows if not _stress(row) and not _on_testbed(row)),
-        "## Known differences",
-        *_differences(rows),
         "## The experiments",
-        ALL,
-        *(part for name in titles for part in _system(name)),
+        EXPERIMENTS,
+        *(part for title, rows in rows_by_title.items() for part in _describe_system(title, rows)),
+        *witnesses.describe_all(),
     ]
     return "\n\n".join(parts) + "\n"
+
+
+def _group_presets() -> list[list[str]]:
+    """Return the names of the products' presets. Those with the same model and settings share a list."""
+    groups: dict[object, list[str]] = {}
+    for name, product in PRODUCTS.items():
+        settings = tuple((s.name, str(s.default), s.parameters, s.note) for s in product.settings)
+        groups.setdefault((product.title, product.model, product.system, settings), []).append(name)
+    return list(groups.values())
 
 
 def presets() -> str:
@@ -362,11 +342,7 @@ def presets() -> str:
         "## Products",
         PRESETS,
     ]
-    groups: dict[object, list[str]] = {}
-    for name, product in PRODUCTS.items():
-        settings = tuple((s.name, str(s.default), s.parameters, s.note) for s in product.settings)
-        groups.setdefault((product.title, product.model, product.system, settings), []).append(name)
-    for names in groups.values():
+    for names in _group_presets():
         product, versions = PRODUCTS[names[0]], dl.preset(names[0]).versions
         measured = witness_scores.describe_evidence(names[0], versions) or "**Not measured.**"
         parts += [f"### {', '.join(names)}", f"Model `{product.model}`. {measured}"]

@@ -11,66 +11,41 @@ from generate import markdown
 
 HEADING = "Libraries in virtual time"
 ANCHOR = "libraries-in-virtual-time"
-METHOD = """\
-A witness runs a real library on a virtual clock, in random scenarios with faults, and the model runs the same
-scenarios 40 times each. The library makes the decisions, but the network, disks and clients around it are our
-own. So these figures test a model's rules, and cannot be compared with those of real servers.
-In a **replay**, the library gets the very events of each run of the model instead.
-
-A figure is **close** if the model's mean is within 15 % of the library's. It **agrees** within 15 % plus two
-standard errors of the difference. Figures that are near zero on both sides are left out, and the whole
-answer of a replay, such as all rows of a join, must be equal. The first draw was
-scored before the model was corrected with its help, and the fresh draw has other scenarios.
-`make real SYSTEM=grpc` draws new ones; `tests/real/witnesses/README.md` has the details."""
 
 
-def _format_share(counts: JsonObject | None, which: str) -> str:
-    if not counts:
-        return ""
-    return f"{counts[which]} of {counts['figures']} ({100 * counts[which] // counts['figures']} %)"
+def _format_share(draw: JsonObject, which: str) -> str:
+    return f"{draw['all'][which]} of {draw['all']['figures']}"
 
 
-def _list_cells(first: JsonObject | None, fresh: JsonObject) -> list[str]:
-    return [_format_share(first, "agree"), _format_share(fresh, "agree"), _format_share(fresh, "close")]
-
-
-def _describe_witness(scores: JsonObject) -> list[str]:
-    first, fresh = scores["first"], scores["fresh"]
-    libraries = ", ".join(f"`{name}` {version}" for name, version in scores["libraries"].items())
-    checked = f"the preset `{scores['preset']}`" if scores["preset"] else f"`{scores['model']}`"
-    runs = "replays" if scores.get("replays") else "runs"
-    columns = ["agree, first draw", "agree, fresh draw", "close, fresh draw"]
-    by_kind = [
-        [kind, *_list_cells(first["by_kind"].get(kind), counts)] for kind, counts in fresh["by_kind"].items()
-    ]
-    by_figure = [
-        [scores["figures"][name], *_list_cells(first["by_figure"].get(name), counts)]
-        for name, counts in fresh["by_figure"].items()
-    ]
+def list_scores() -> list[list[str]]:
+    """Return the rows of the libraries in the table of scores."""
     return [
-        f"### {witness_scores.name_with_version(scores)}",
-        f"{libraries} against {checked}, with {scores['reps']} {runs} of each scenario. {scores['harness']}",
-        markdown.table(["kind of scenario", *columns], by_kind),
-        markdown.table(["figure", *columns], by_figure),
-        "\n".join(f"- {quirk}" for quirk in scores["quirks"]),
+        [
+            f"[{scores['title']}](#{markdown.slug(scores['title'])})",
+            "replay" if scores.get("replays") else "virtual time",
+            _format_share(scores["fresh"], "agree"),
+            _format_share(scores["fresh"], "close"),
+            _format_share(scores["first"], "close"),
+        ]
+        for scores in map(witness_scores.read, witness_scores.list_names())
     ]
 
 
 def describe_all() -> list[str]:
     """Return the paragraphs of the section."""
-    all_scores = [witness_scores.read(name) for name in witness_scores.list_names()]
-    head = ["library", "model", "scenarios", "agree, first draw", "agree, fresh draw", "close, fresh draw"]
-    rows = [
-        [
-            witness_scores.name_with_version(scores),
-            f"`{scores['model']}`",
-            str(scores["fresh"]["scenarios"]),
-            *_list_cells(scores["first"]["all"], scores["fresh"]["all"]),
+    paragraphs = [f"## {HEADING}"]
+    for name in witness_scores.list_names():
+        scores = witness_scores.read(name)
+        libraries = ", ".join(f"`{library}` {version}" for library, version in scores["libraries"].items())
+        checked = f"the preset `{scores['preset']}`" if scores["preset"] else f"`{scores['model']}`"
+        runs = f"{scores['reps']} {'replays' if scores.get('replays') else 'runs'}"
+        paragraphs += [
+            f"### {scores['title']}",
+            f"`{name}` tests {checked} against {libraries}, in {scores['fresh']['scenarios']} scenarios of "
+            f"{runs}. {scores['harness']}",
+            "\n".join(f"- {quirk}" for quirk in scores["quirks"]),
         ]
-        for scores in all_scores
-    ]
-    details = [paragraph for scores in all_scores for paragraph in _describe_witness(scores) if paragraph]
-    return [f"## {HEADING}", METHOD, markdown.table(head, rows), *details]
+    return [paragraph for paragraph in paragraphs if paragraph]
 
 
 @functools.cache

@@ -2,13 +2,29 @@
 
 from __future__ import annotations
 
+from distlab._base.checks import text_table
 from real.witnesses import program, recording, scoring
 from real.witnesses.witness import draw_scenarios, load
+
+
+def show(name: str) -> None:
+    """Print the stored scores of the first and the latest draw, by kind of scenario and by figure."""
+    stored = recording.read_scores(name)
+    lines = [
+        (part, draw, counts["figures"], counts["agree"], counts["close"])
+        for draw in ("first", "fresh")
+        for part, counts, _ in scoring.list_parts(stored[draw])
+    ]
+    print(text_table(lines, ("part", "draw", "figures", "agree", "within 15 %")))
+    print(text_table((key, figure.text) for key, figure in load(name).figures.items()))
 
 
 def run(command: str, name: str) -> None:
     witness = load(name)
     if command == "check":  # CI has the recorded figures, and needs no Go
+        return
+    if command == "show":
+        show(name)
         return
     if command == "get":
         program.build(name)

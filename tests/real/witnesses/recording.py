@@ -46,7 +46,6 @@ def describe_witness(witness: Witness) -> dict[str, Any]:
         "preset": witness.preset,
         "reps": witness.reps,
         **({"replays": True} if witness.replay else {}),
-        "figures": {name: figure.text for name, figure in witness.figures.items()},
         "harness": " ".join(witness.harness.split()),
         "quirks": [" ".join(quirk.split()) for quirk in witness.quirks],
     }

@@ -95,8 +95,8 @@ WITNESS = Witness(
         lease is replaced at once, under a new name, and a lost message is not sent again.
         Not tried: clocks that drift, `ReleaseOnCancel`, and coordinated leader election.""",
     quirks=(
-        """The first score is that of `algorithm=lease`, whose store has a timer and notifies the candidates.
-        It replaces a leader sooner than client-go does, and loses one less often on a bad network.""",
+        """`algorithm=lease`, whose store has a timer and notifies the candidates, is not client-go's.
+        It replaces a leader sooner, and loses one less often on a bad network.""",
         "client-go rounds the lease duration down to whole seconds, and the model does not.",
     ),
 )

@@ -84,8 +84,7 @@ WITNESS = Witness(
         max_offset, Lamport clocks, vector clocks and version vectors.""",
     quirks=(
         """The library's `update` does not read the wall clock if the message is older than the last
-        timestamp. The model follows the paper, and reads it at every event. The first draw called `update`
-        for every message; the fresh one calls `now` for those that are not ahead. The model did not
-        change.""",
+        timestamp. The model follows the paper, and reads it at every event. So the harness calls `now` for
+        messages that are not ahead.""",
     ),
 )

@@ -119,10 +119,9 @@ WITNESS = Witness(
         came. With several keys and no grace period, up to a third of its counts were too low, and a few too
         high. The model counts the accepted events in each window.""",
         """Versioned table joins agree only with the heartbeats, which an ordinary job does not send. Without
-        them, 10 of 24 figures agreed, and the first draw also ran without. A lookup waits by the stream's
+        them, 10 of 24 figures agree. A lookup waits by the stream's
         clock, while the history expires by the table's, so the library often finds no row. Do not choose the
         history retention with the model: it must exceed the grace period by the table's lead.""",
-        """The first draw ran with the library's record cache. With it, some sessions differ from the model's
-        even now.""",
+        "With the library's record cache, some sessions differ from the model's.",
     ),
 )

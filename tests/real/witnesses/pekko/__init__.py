@@ -153,8 +153,8 @@ WITNESS = Witness(
         The heartbeats and the network are the harness's own. Not tried: the cluster around the detector,
         which asks for each heartbeat and looks at the verdict once a second.""",
     quirks=(
-        """The first score is that of detector=phi, which has no acceptable-heartbeat-pause and learns from
-        outages. The fresh score is that of detector=pekko.""",
+        """Today's scores hold for `detector=pekko`. `detector=phi` has no acceptable-heartbeat-pause, and
+        learns from outages.""",
         "Until the first heartbeat arrives, Pekko trusts the process and the model suspects it.",
     ),
 )
