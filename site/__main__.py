@@ -59,7 +59,8 @@ def docs(source: Path, lessons: list[str]) -> None:
     shutil.copytree(ROOT / "docs", source, ignore=shutil.ignore_patterns("models"), dirs_exist_ok=True)
     for path in sorted(source.rglob("*.md")):
         text, name = path.read_text(encoding="utf-8"), path.relative_to(source).as_posix()
-        if (linked := rewrite_links(text, f"docs/{name}", lessons)) != text:
+        linked = link_headers(rewrite_links(text, f"docs/{name}", lessons), source, name)
+        if linked != text:
             path.write_text(linked, encoding="utf-8")
     text = rewrite_links((ROOT / "CHANGELOG.md").read_text(encoding="utf-8"), "CHANGELOG.md", lessons)
     (source / "changelog.md").write_text(text, encoding="utf-8")
@@ -79,6 +80,24 @@ def rewrite_links(text: str, origin: str, lessons: list[str]) -> str:
         return addresses.relative(RENAMED.get(target, target), RENAMED.get(origin, origin))
 
     return re.sub(r"(?<=\]\()[\w./-]+\.(md|ipynb)", link, text)
+
+
+def copy_code(source: Path, name: str) -> str:
+    """Copy a file of the repository into the book's source, and return its address from the book's root."""
+    # Add ".txt", so that a browser displays the file instead of downloading it.
+    copy = f"_static/code/{name}.txt"
+    (source / copy).parent.mkdir(parents=True, exist_ok=True)
+    (source / copy).write_text((ROOT / name).read_text(encoding="utf-8"), encoding="utf-8-sig")
+    return copy
+
+
+def link_headers(text: str, source: Path, page: str) -> str:
+    """Copy the C headers that a page of the manual links to, and make its links lead to the copies."""
+
+    def link(match: re.Match[str]) -> str:
+        return f'<a href="{addresses.relative(copy_code(source, match[2]), page)}">{match[1]}</a>'
+
+    return re.sub(r"\[([^\[\]]+)\]\((?:\.\./)+(csrc/[\w/]+\.h)\)", link, text)
 
 
 def reference_pages(source: Path, lessons: list[str]) -> None:
@@ -103,10 +122,7 @@ def listing(source: Path, folder: str) -> None:
     items = []
     for path in sorted(path for path in (ROOT / folder).rglob("*") if path.suffix in LISTED):
         name = path.relative_to(ROOT / folder).as_posix()
-        # Add ".txt", so that a browser displays the file instead of downloading it.
-        copy = f"_static/code/{folder}/{name}.txt"
-        (source / copy).parent.mkdir(parents=True, exist_ok=True)
-        (source / copy).write_text(path.read_text(encoding="utf-8"), encoding="utf-8-sig")
+        copy = copy_code(source, f"{folder}/{name}")
         items.append(f'- <a href="{up}{copy}"><code>{name}</code></a>\n')
     text = f"---\norphan: true\nnosearch: true\n---\n# {folder}\n\n{''.join(items)}"
     if (main_file := ROOT / folder / "model.c").is_file():

@@ -144,6 +144,10 @@ def _manual(manual: addresses.Manual) -> Iterator[Page]:
             # There are many C declarations, so they are found only by name.
             elif title.lower().startswith("dlab_"):
                 yield Page("C", address, title, "", [])
+            elif title.startswith("distlab/") and heading.level > 2:  # a header that is listed, not printed
+                yield Page(kind, address, f"{top.title}: {title}", about, [(RELATED, title)])
+                for name in re.findall(r"`(dlab_\w+)`", heading.text.rpartition(")")[2], re.IGNORECASE):
+                    yield Page("C", address, name, "", [])
             else:
                 places = [(RELATED, title), (PROSE, top.title), *others]
                 yield Page(kind, address, f"{top.title}: {title}", about, places)

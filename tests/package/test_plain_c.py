@@ -19,6 +19,7 @@ import pytest
 
 import distlab as dl
 from distlab._base import units
+from generate import c_api
 from making import ROOT, make
 
 EXAMPLES = sorted(path.stem for path in (ROOT / "examples").glob("*.c"))
@@ -477,8 +478,11 @@ def test_the_guide_compiles(packaged, tmp_path):
 
 def test_the_page_of_functions_has_every_one():
     """nm and the headers' own text are the second witness: what is declared is there, with a sentence."""
-    page = (ROOT / "docs/reference/c_api.md").read_text()
+    for_users = (ROOT / "docs/reference/c_api.md").read_text()
+    both_pages = for_users + (ROOT / "docs/reference/c_model_api.md").read_text()
     headers = [p for p in (ROOT / "csrc/include/distlab").glob("*.h") if p.stem != "models"]
+    # The pages only link to most headers, whose declarations need their sentences all the same.
+    page = "\n".join(c_api.format_header(p.stem, *c_api.read(p.read_text())) for p in headers)
     source = "\n".join(p.read_text() for p in headers)
     symbols = run("nm", Path(dl.__file__).parent / "lib/libdistlab.a") if shutil.which("nm") else ""
     exported = {line.split()[2] for line in symbols.split("\n") if re.search(r" T dlab_\w+$", line)}
@@ -487,11 +491,11 @@ def test_the_page_of_functions_has_every_one():
     declared |= set(re.findall(r"^static inline .*?(dlab_\w+)\(", source, re.MULTILINE))
     declared |= set(re.findall(r"^\} (dlab_\w+);", source, re.MULTILINE))
     assert len(declared) > 300
-    assert re.findall(r"^## (.*)", page, re.MULTILINE)[0] == "distlab/study.h"
-    assert '    DLAB_SPECIFICATION_QUEUE, /* "queue" */' in page and "#define X" not in page
-    headings = "\n".join(re.findall(r"^### .*", page, re.MULTILINE))
+    assert re.findall(r"^## (.*)", for_users, re.MULTILINE)[0] == "distlab/study.h"
+    assert '    DLAB_SPECIFICATION_QUEUE, /* "queue" */' in for_users and "#define X" not in page
+    headings = "\n".join(re.findall(r"^(?:### |\[The header\]).*", both_pages, re.MULTILINE))
     missing = [name for name in sorted(declared) if f"`{name}`" not in headings]
-    assert not missing, f"not in docs/reference/c_api.md: {missing}"
+    assert not missing, f"not in the reference of the C library: {missing}"
     for part in re.split(r"^### ", page, flags=re.MULTILINE)[1:]:
         text = re.sub(r"```c.*?```|^## .*", "", part.split("\n", 1)[1], flags=re.DOTALL | re.MULTILINE)
         is_type = re.search(r"^(typedef|enum|struct) ", part, re.MULTILINE)

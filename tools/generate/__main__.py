@@ -4,7 +4,7 @@
     python/distlab/_signatures/FAMILY.pyi    typed signatures of the models
     docs/reference/models/FAMILY.md          parameters, metrics, outputs and planted bugs of the models
     docs/reference/words.md                  the shared words, and how each model converts them
-    docs/reference/c_api.md                  functions of the C library, from the comments of its headers
+    docs/reference/c_api.md, c_model_api.md  functions of the C library, from the comments of its headers
     docs/reference/policies.md               methods and inputs of the decisions that a policy can make
     docs/real.md, real.svg                   the scores of the models against real programs and libraries
     docs/reference/presets.md                the stories, and the settings that the presets of products take
@@ -67,13 +67,12 @@ def targets() -> dict[str, str]:
         "docs/reference/policies.md": policies.text(),
         "docs/reference/python.md": python_api.text(),
         "docs/reference/commands.md": commands.text(),
-        "docs/reference/c_api.md": c_api.text(ROOT / "csrc/include/distlab"),
     }
     for family, models in groups.items():
         texts[f"{headers}/{family}.h"] = header.text(family, models)
         texts[f"{signatures}/{family}.pyi"] = stubs.text(family, models)
         texts[f"{pages}/{family}.md"] = reference.text(family, models)
-    return texts | real.targets()
+    return texts | c_api.targets(ROOT / "csrc/include/distlab") | real.targets()
 
 
 def main() -> int:

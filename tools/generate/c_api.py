@@ -1,4 +1,6 @@
-"""docs/reference/c_api.md: every public function and type of the C library, from the comments of its headers.
+"""The reference of the C library, from the comments of its headers.
+
+docs/reference/c_api.md prints the headers that most programs need. It and c_model_api.md list the others.
 
 A header is parsed into its top-level items: comments, preprocessor lines and declarations. A comment
 describes the declarations that follow it, up to the next blank line or comment. A trailing comment on the
@@ -12,27 +14,35 @@ import textwrap
 from dataclasses import dataclass, field
 from pathlib import Path
 
-HEAD = """\
-<!-- Generated from the headers by tools/generate: do not edit. -->
-# C library
+NOTICE = "<!-- Generated from the headers by tools/generate: do not edit. -->"
+FOR_USERS = """\
+# C functions
 
-This page lists all public functions and types by header, beginning with those that most programs need.
-See [Plain C](../plain_c.md) for an introduction.
+These are the functions and types with which a program runs models, tests its own code, checks histories and
+computes closed forms. [Plain C](../plain_c.md) is the introduction.
+[The headers for writing a model](c_model_api.md) have a page of their own.
 
-`#include <distlab/distlab.h>` includes all of them but `<distlab/test.h>`, and also the structs of the
-models in `<distlab/models.h>`.
+`#include <distlab/distlab.h>` includes all headers but `<distlab/test.h>`. Among them is
+`<distlab/models.h>`, which declares the [models](models.md) and their structs."""
+FOR_AUTHORS = """\
+# C headers for writing a model
 
-"""
-LEFT_OUT = {"distlab", "models"}
-PARTS = {  # all other headers follow under REST
-    "Run models": "study row sweep rare error distribution histogram statistics version",
-    "Test your own code": "test",
-    "Check histories": "check history history_text isolation session",
-    "Search through schedules": "search explorer machine cluster enumerate chooser",
-    "Write a model": "model field guarantee vocabulary random memory scheduler intervals faults workload "
-    "setup levels",
+This page says which header declares what; the headers explain each declaration. Begin with
+[Add a model](../add_a_model.md) or [Write a protocol](../write_a_protocol.md).
+A program that only runs models needs the [C functions](c_api.md)."""
+PRINTED = "study test check history quorum closed_forms expect statistics warning error version"
+FURTHER = "sweep row rare policy search history_text isolation session distribution histogram scalability"
+LEFT_OUT = "distlab models"
+PARTS_FOR_AUTHORS = {  # all other headers follow under REST
+    "Models": "model field vocabulary shared_words guarantee random memory scheduler intervals faults "
+    "workload keys setup levels component decision",
+    "Protocols": "core trial clients client_watch world network disk clock costs trace checksum",
+    "Searches through schedules": "explorer machine cluster enumerate chooser swarm model_swarm",
+    "Mechanisms of services": "retry breaker bulkhead admission codel dimmer limiter balancer health scaler "
+    "guard eviction queue_order",
 }
-REST = "Protocols, components and mathematics"
+REST = "Mathematics and other headers"
+SOURCE = "../../csrc/include/distlab"  # the folder of the headers, seen from the pages
 TYPE = re.compile(
     r"typedef .*?(?:\(\*(dlab_\w+)\)\(.*\)| (dlab_\w+)\(.*\));|struct (dlab_\w+) \{.*", re.DOTALL
 )
@@ -51,20 +61,28 @@ class Group:
     names: list[str] = field(default_factory=list)
 
 
-def text(include: Path) -> str:
-    """The whole page."""
-    headers = {path.stem for path in include.glob("*.h")}
-    parts = {title: [name for name in names.split() if name in headers] for title, names in PARTS.items()}
-    assigned_headers = LEFT_OUT.union(*parts.values())
-    parts[REST] = sorted(headers - assigned_headers)
-    contents, pages = [], []
+def targets(include: Path) -> dict[str, str]:
+    """Return {path in the repository: text} for both pages."""
+    headers = {path.stem: read(path.read_text(encoding="utf-8")) for path in sorted(include.glob("*.h"))}
+    printed = PRINTED.split()
+    contents = [
+        f"- [`distlab/{name}.h`](#distlab{name}h): {_first_sentence(headers[name][0])}" for name in printed
+    ]
+    contents.append("- [Further headers](#further-headers), for less common tasks.")
+    for_users = [NOTICE, FOR_USERS, "\n".join(contents)]
+    for_users += [format_header(name, *headers[name]) for name in printed]
+    for_users += ["## Further headers", *(_summarise(name, *headers[name]) for name in FURTHER.split())]
+
+    assigned = " ".join([PRINTED, FURTHER, LEFT_OUT, *PARTS_FOR_AUTHORS.values()]).split()
+    parts = {title: names.split() for title, names in PARTS_FOR_AUTHORS.items()}
+    parts[REST] = [name for name in headers if name not in assigned]
+    for_authors = [NOTICE, FOR_AUTHORS]
     for title, names in parts.items():
-        contents.append(f"\n**{title}**\n")
-        for name in names:
-            introduction, groups = read((include / f"{name}.h").read_text(encoding="utf-8"))
-            contents.append(f"- [`distlab/{name}.h`](#distlab{name}h): {_first_sentence(introduction)}")
-            pages.append(_page(name, introduction, groups))
-    return HEAD + "\n".join(contents).lstrip() + "\n" + "".join(pages)
+        for_authors += [f"## {title}", *(_summarise(name, *headers[name]) for name in names)]
+    return {
+        "docs/reference/c_api.md": "\n\n".join(for_users) + "\n",
+        "docs/reference/c_model_api.md": "\n\n".join(for_authors) + "\n",
+    }
 
 
 def read(source: str) -> tuple[str, list[Group]]:
@@ -183,7 +201,7 @@ def _plain(comment: str) -> str:
 
 
 def _first_sentence(story: str) -> str:
-    return _escape(re.split(r"(?<=[a-z)][.?])\s", " ".join(story.split()) + " ")[0])
+    return _escape(re.split(r"(?<=[a-zC)][.?])\s", " ".join(story.split()) + " ")[0])
 
 
 def _escape(prose: str) -> str:
@@ -212,12 +230,19 @@ def _fence(lines: list[str]) -> str:
     return "```text\n" + textwrap.dedent("\n".join(lines)) + "\n```"
 
 
-def _page(name: str, story: str, groups: list[Group]) -> str:
-    parts = [f"\n## distlab/{name}.h\n\n{_prose(story)}\n"]
+def format_header(name: str, story: str, groups: list[Group]) -> str:
+    """Return a section with all declarations of a header and their comments."""
+    parts = [f"## distlab/{name}.h", _prose(story)]
     for group in groups:
         names = ", ".join(f"`{n}`" for n in group.names)
         code = "\n".join(group.signatures)
-        parts.append(f"\n### {names}\n\n```c\n{code}\n```\n")
-        if group.comment:
-            parts.append(f"\n{_prose(group.comment)}\n")
-    return "".join(parts)
+        parts += [f"### {names}", f"```c\n{code}\n```", _prose(group.comment)]
+    return "\n\n".join(filter(None, parts))
+
+
+def _summarise(name: str, story: str, groups: list[Group]) -> str:
+    """Return a section with a header's subject, a link to it, and the names that it declares."""
+    names = dict.fromkeys(declared.removesuffix(", ...") for group in groups for declared in group.names)
+    listed = ", ".join(f"`{declared}`" for declared in names)
+    link = f"[The header]({SOURCE}/{name}.h)"
+    return f"### distlab/{name}.h\n\n{_first_sentence(story)}\n\n{link} declares {listed}."
