@@ -82,11 +82,12 @@ def test_a_figure_that_agrees_only_by_a_wide_interval_is_stated_with_its_cause()
 
 
 def test_the_command_shows_each_figure_with_its_first_prediction(capsys):
-    command.show("rabbitmq", ["overload"])
+    command.show("zookeeper", ["outage"])
     lines = capsys.readouterr().out.splitlines()
-    for row in dl.measurements("rabbitmq", "overload"):
+    for row in dl.measurements("zookeeper", "outage"):
         (line,) = (line for line in lines if row.text in line and line.endswith(row.setting_text()))
-        assert line.startswith(row.real_text()) and row.predicted_text(row.first) in line
+        assert line.startswith(row.real_text()) and row.predicted_text(row.simulated) in line
+        assert row.first is None or row.predicted_text(row.first) in line
         assert (" NO " in line) == (not row.agrees)
 
 

@@ -39,10 +39,10 @@ def describe_all() -> list[str]:
         libraries = ", ".join(f"`{library}` {version}" for library, version in scores["libraries"].items())
         checked = f"the preset `{scores['preset']}`" if scores["preset"] else f"`{scores['model']}`"
         runs = f"{scores['reps']} {'replays' if scores.get('replays') else 'runs'}"
+        scope = f"{scores['fresh']['scenarios']} scenarios of {runs}"
         paragraphs += [
             f"### {scores['title']}",
-            f"`{name}` tests {checked} against {libraries}, in {scores['fresh']['scenarios']} scenarios of "
-            f"{runs}. {scores['harness']}",
+            f"`{name}` tests {checked} against {libraries}, in {scope}. {scores['harness']}",
             "\n".join(f"- {quirk}" for quirk in scores["quirks"]),
         ]
     return [paragraph for paragraph in paragraphs if paragraph]
