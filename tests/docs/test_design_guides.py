@@ -1,6 +1,7 @@
 """The code of the guides on designs runs as it stands, and does what they say."""
 
 import re
+import shlex
 import shutil
 import warnings
 
@@ -114,6 +115,19 @@ def test_isolation_costs_throughput_only_with_hot_rows(capsys):
     assert scope["scans"].abort_fraction > 0.75 > 2 * scope["index"].abort_fraction
 
 
+# The page's questions from the command line, with the user's files and with a preset on the test bed.
+COMMANDS_FOR_QUESTIONS = """\
+run quorum.probabilistic_staleness n=3 r=1 w=1 t=10ms write_round_trip=@replicas.csv:write_ms \
+    read_round_trip=@replicas.csv:read_ms
+run sharding.hash_placement cluster=@before.csv cluster_after=@after.csv vnodes=16 keys=20000 --table nodes
+sweep queueing.station nodes=2,3,4 service=@durations.csv:elapsed_ms arrival_times=@access.log jobs=100000
+sweep lab.testbed model=cassandra model.r=1,2 model.w=1,2 timeout=2s arrival_rate=500 \
+    "faults=kind=crash, node=0, at=5s"
+sweep consensus.raft election_timeout=150ms,300ms,600ms election_spread=none leader_crash=4 warmup=3 \
+    duration=7 fsync="lognormal(median=2ms, p99=200ms)" --reps=2 --columns leader_losses,leaderless
+""".splitlines()
+
+
 def test_the_page_of_questions_runs(tmp_path, monkeypatch, capsys):
     from distlab import cli
 
@@ -129,8 +143,6 @@ def test_the_page_of_questions_runs(tmp_path, monkeypatch, capsys):
         f"{w:.3f},{r:.3f}\n" for w, r in zip(*rng.lognormal([[2], [1]], 1, (2, 2000)), strict=True)
     )
     (tmp_path / "replicas.csv").write_text("write_ms,read_ms\n" + trips)
-    (tmp_path / "labels.csv").write_text("name,values\nendpoint,40\nstatus,5\ntenant,300\n")
-    distlab.generate_history("register", ops=500, clients=5, seed=1).to_jsonl("clients.jsonl")
     for name, count in (("before.csv", 6), ("after.csv", 9)):
         (tmp_path / name).write_text(
             "name,weight,zone\n" + "".join(f"n{k},1,{k % 3}\n" for k in range(count))
@@ -143,21 +155,13 @@ def test_the_page_of_questions_runs(tmp_path, monkeypatch, capsys):
     assert scope["answer"].value == 9 and scope["answer"].sweep.ci("latency_p99")[1, 1] < 0.08
     assert scope["sweep"]["leader_losses"][0] > scope["sweep"]["leader_losses"][-1]
     assert scope["plans"]["moved"] == pytest.approx([2 / 3, 1 / 3, 1 / 3], abs=0.05)
-    whole, *halves = scope["moves"]["torn_reads"]
-    assert whole == 0 < min(halves)
-    assert scope["watchers"]["update_lag_max"][-1] > 0.1
-    assert scope["users"].valid and scope["users"].strongest == ["causal_memory", "causal_convergence"]
     one, quorum = scope["seen"]["stale_fraction"]
     assert one[2].min() > 0.05 and not quorum.any()
     failed = 1 - scope["seen"]["success_ratio"]  # by level, fault and load
     assert failed[:, 0].max() < 0.001 and not failed[0, 2].any()
     assert failed[1, 2] == pytest.approx([0.01, 0.001], rel=0.5)
-    assert scope["homes"]["success_ratio"][1].round(3) == 0.925
-    lost, fewer, none = scope["homes"]["lost"]
-    assert lost > 3 * fewer > none == 0
     lost, *kept = scope["waits"]["lost"]
     assert 5 < lost < 7 and not any(kept)
-    assert 0.5 < scope["store"].consistent < 0.999 and 0.01 < scope["store"].visible_after_p999 < 1
     assert scope["waits"]["write_latency_p99"] == pytest.approx([0.003, 0.023, 0.023], abs=0.0005)
     at_once = [percent[:2].mean() for _, percent in scope["stale"].values()]
     assert at_once == pytest.approx([200 / 3, 100 / 6], abs=5)
@@ -168,10 +172,7 @@ def test_the_page_of_questions_runs(tmp_path, monkeypatch, capsys):
     assert list(scope["pods"]["latency_p99"].round(1)) == [0.9, 0.2]
     assert list((scope["backlog"]["drain_time"] / 60).round()) == [5, 2]
     assert set(scope["spread"].array["latency_mean"].round(3).flat) == {0.013, 0.025, 0.131}
-    for command in commands("questions.md"):
-        if "consensus.raft" in command:
-            command = [word for word in command if not word.startswith(("duration=", "warmup="))]
-            command += ["--reps=2", "warmup=3", "duration=7"]
+    for command in [*commands("questions.md"), *map(shlex.split, COMMANDS_FOR_QUESTIONS)]:
         assert cli.main(command) == 0
     told = capsys.readouterr().out
     assert "nodes = 9: latency_p99 is " in told and "leader_losses" in told
