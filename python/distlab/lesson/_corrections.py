@@ -77,6 +77,7 @@ CORRECTIONS: Mapping[str, Mapping[int, str]] = {
     },
     "L04.04": {3: FORMER_LEADERLESS + " " + FORMER_CLIENT_RATE},
     "L04.10": {3: FORMER_CLIENT_RATE},
+    "L05.02": {3: former_defaults("messaging.queue", "prefetch=10, max_deliveries=5")},
     "L05.03": {3: former_defaults("messaging.queue", 'timeout="5s", max_attempts=3')},
     "L05.10": {3: former_defaults("messaging.queue", "visibility_timeout=30")},
     "L06.01": {
@@ -103,6 +104,9 @@ CORRECTIONS: Mapping[str, Mapping[int, str]] = {
     "L07.05": {
         3: former_defaults("transactions.saga", "step_failure=0.02", "`retries=3` in calls with a `watchdog`")
     },
+    "L07.06": {
+        3: former_defaults("transactions.saga", "compensation_retries=3", "`retries=3` with a semantic lock")
+    },
     "L08.07": {3: FORMER_RAFT + " " + FORMER_CLIENT_RATE},
     "L09.03": {3: former_defaults("services.autoscaler", 'deadline="1s", min_replicas=2, max_replicas=100')},
     "L09.04": {3: former_defaults("queueing.fanout_latency", "", "`hedge_budget=0.05` in calls that hedge")},
@@ -117,6 +121,7 @@ CORRECTIONS: Mapping[str, Mapping[int, str]] = {
     },
     "L11.05": {3: former_defaults("transactions.engine", "max_attempts=10")},
     "L12.10": {3: FORMER_LEADERLESS + " " + FORMER_REPLAY},
+    "L13.06": {3: former_defaults("queueing.fanout_latency", "", "`hedge_budget=0.05` in calls that hedge")},
     "L15.01": {3: former_defaults("messaging.queue", "visibility_timeout=30")},
     "L15.02": {3: former_defaults("messaging.partitioned_log", 'assignor="cooperative_sticky"')},
     "L15.04": {3: former_defaults("messaging.event_store", "retries=3")},
