@@ -286,6 +286,7 @@ static PyObject *describe_adapter(const dlab_adapter *adapter)
     if (put(dict, "replaced", split_names(adapter->replaced)) < 0 ||
         put(dict, "replaced_by_calls", split_names(adapter->replaced_by_calls)) < 0 ||
         put(dict, "unmeasured", split_names(adapter->unmeasured)) < 0 ||
+        put(dict, "dependent", split_names(adapter->dependent)) < 0 ||
         put(dict, "takes_reads", PyBool_FromLong(adapter->takes_reads)) < 0 ||
         put(dict, "makes_calls", PyBool_FromLong(adapter->makes_calls)) < 0)
         Py_CLEAR(dict);
@@ -500,7 +501,7 @@ PyMethodDef dlab_py_describe_methods[] = {
           "row\n"
           "without cells) dtype; an output table also has expanded, its columns where some are metrics.\n"
           "A bug: name doc violation scope.  adapter: None, or replaced replaced_by_calls takes_reads "
-          "makes_calls unmeasured.") },
+          "makes_calls unmeasured dependent.") },
     { "trace_schema", core_trace_schema, METH_VARARGS,
       PyDoc_STR(
           "trace_schema(model, /)\n--\n\n"

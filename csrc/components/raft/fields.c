@@ -12,13 +12,16 @@ const dlab_field dlab_raft_fields[] = {
                       "heartbeats; lease: at once, while the leader's lease lasts; local: at once by any "
                       "server, which may be stale."),
     DLAB_FIELD(dlab_raft_params, reads_anywhere, .label = "Reads at any server",
-               .doc = "Clients send reads to any server, which asks the leader for the commit index."),
+               .doc = "Clients send reads to any server, which asks the leader for the commit index. With "
+                      "read_mode=local it answers by itself, and the default is true."),
     DLAB_FIELD(dlab_raft_params, lease_margin, .dflt = 0.1, DLAB_SHARE, .low = 0, .high = 0.5,
                .when = "read_mode = lease", .label = "Safety margin of the lease",
                .doc = "Fraction of election_timeout by which the leader's lease is shorter, to allow for "
                       "clocks that drift."),
     DLAB_FIELD(dlab_raft_params, election_timeout, TIMEOUT, .dflt = 0.15, .min = 1e-4, .low = 0.01, .high = 2,
-               .group = "Elections", .doc = "Shortest election timeout."),
+               .group = "Elections",
+               .doc = "Shortest election timeout. The default grows to five round trips, and those of "
+                      "election_spread and heartbeat_interval in proportion."),
     DLAB_FIELD(dlab_raft_params, election_spread, TIMEOUT, .is_assumption = true, .dflt = 0.15, DLAB_OFF(-1),
                .min = 0, .low = 0, .high = 1, .label = "Range of election timeouts",
                .doc = "Range of election timeouts: they are uniform from election_timeout to "

@@ -66,7 +66,7 @@ void dlab_raft_derive(dlab_raft_params *params, const dlab_raft_surroundings *su
             (int64_t)fmin((double)params->snapshot_every + SPARE_ENTRIES, DLAB_RAFT_LOG_MAX);
 }
 
-/* Fit the election timeout to the test bed, and scale its spread and the heartbeat interval in proportion. */
+/* Fit the election timeout to the round trip, and scale its spread and the heartbeat interval in proportion. */
 static void fit_timers(dlab_raft_params *params, const dlab_terms *terms)
 {
     const double timeout = dlab_terms_timeout(terms, "election_timeout", params->election_timeout);
@@ -94,19 +94,14 @@ static void fit_reads(dlab_raft_params *params, const dlab_terms *terms,
         is_local ? path != DLAB_READ_PATH_LEADER : path == DLAB_READ_PATH_CONFIRMED_REPLICA;
 }
 
-int dlab_raft_fit_terms(dlab_raft_params *params, const dlab_terms *terms,
-                        const dlab_raft_surroundings *surroundings, dlab_error *err)
+void dlab_raft_set_dependent(dlab_raft_params *params, const dlab_terms *terms,
+                             const dlab_raft_surroundings *surroundings)
 {
-    if (terms->value_size > DLAB_RAFT_COMMAND_MAX)
-        return dlab_fail(err, DLAB_ERANGE, "value_size = %g bytes, but Raft takes at most %d",
-                         terms->value_size, DLAB_RAFT_COMMAND_MAX);
-    params->command_bytes = fmax(terms->value_size, 1);
     /* A machine without a disk spends no processing time on completed writes. */
     if (!surroundings->has_disk && !dlab_terms_has_chosen(terms, "storage"))
         params->storage = DLAB_RAFT_STORAGE_SYNC;
     fit_reads(params, terms, surroundings);
     fit_timers(params, terms);
-    return DLAB_OK;
 }
 
 static int32_t read_path_of(const dlab_raft_params *params, bool followers_take_writes)

@@ -1,4 +1,4 @@
-/* The parameters of Raft that follow from its machines and its load, and from the terms of the test bed. */
+/* The parameters of Raft that follow from its machines, its network and its load. */
 #ifndef DISTLAB_RAFT_TERMS_H
 #define DISTLAB_RAFT_TERMS_H
 #include <distlab/component.h>
@@ -18,10 +18,11 @@ typedef struct dlab_raft_surroundings {
  * None of them depends on the number of connections. */
 void dlab_raft_derive(dlab_raft_params *params, const dlab_raft_surroundings *surroundings);
 
-/* Adapt the parameters to the terms: the size of values, and the reads and timers that the design does not
- * set. */
-int dlab_raft_fit_terms(dlab_raft_params *params, const dlab_terms *terms,
-                        const dlab_raft_surroundings *surroundings, dlab_error *err);
+/* Choose the storage, the reads and the timers, as far as the user has left them open. */
+#define DLAB_RAFT_DEPENDENT \
+    "storage read_mode reads_anywhere election_timeout election_spread heartbeat_interval"
+void dlab_raft_set_dependent(dlab_raft_params *params, const dlab_terms *terms,
+                             const dlab_raft_surroundings *surroundings);
 
 /* State the traits that follow from these parameters: timers, reads, storage, batches and quorum check. */
 void dlab_raft_state_traits(const dlab_raft_params *params, bool followers_take_writes, dlab_traits *traits);

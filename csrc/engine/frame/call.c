@@ -3,7 +3,10 @@
 
 #include <string.h>
 
+#include <distlab/component.h>
+
 #include "engine/containers/text.h"
+#include "engine/frame/dependent_defaults.h"
 #include "engine/frame/lengths.h"
 #include "engine/frame/mechanisms.h"
 
@@ -14,8 +17,44 @@ void dlab_mark_chosen(bool *chosen, const dlab_model *model, const dlab_layout *
     for (int k = 0; k < params->count; k++) chosen[k] |= dlab_word_is(parameter, params->names[k]);
 }
 
+/* Has the call chosen a rate among the parameters of a group? */
+static bool has_chosen_rate(const dlab_call *call, const char *group)
+{
+    for (int k = 0; k < call->params->count; k++) {
+        const dlab_field *field = &call->params->fields[k];
+        const bool is_rate = field->unit != NULL && strcmp(field->unit, "1/s") == 0;
+        if (call->chosen[k] && is_rate && field->group == group) return true;
+    }
+    return false;
+}
+
+/* `clients` without a rate means a closed load. Usually its condition says so, but a model whose clients serve
+ * both kinds of load has none. */
+static void close_load_of_clients(const dlab_call *call)
+{
+    const int clients = dlab_layout_number(call->params, "clients");
+    const int load = dlab_layout_number(call->params, "load");
+    if (clients < 0 || load < 0 || !call->chosen[clients] || call->chosen[load]) return;
+    const dlab_field *count = &call->params->fields[clients], *kind = &call->params->fields[load];
+    if (count->when != NULL || !count->optional || kind->type != DLAB_CHOICE ||
+        has_chosen_rate(call, count->group))
+        return;
+
+    bool has_clients = false;
+    const size_t size = call->model->params_size;
+    for (size_t k = 0; k < call->row_count; k++)
+        has_clients |= !dlab_field_is_off(count, (char *)call->rows + k * size);
+    dlab_error refusal = { .code = DLAB_OK };
+    for (size_t k = 0; k < call->row_count && has_clients; k++)
+        call->switched[load] = dlab_field_set_text(kind, (char *)call->rows + k * size, "closed", NULL, NULL,
+                                                   &refusal) == DLAB_OK;
+}
+
 int dlab_call_settle(const dlab_call *call, dlab_error *err)
 {
+    if (!call->keeps_lengths && dlab_dependent_defaults_settle(call, DLAB_READ_PATH_UNSTATED, err))
+        return err->code;
+    if (call->switched != NULL) close_load_of_clients(call);
     if (call->switched != NULL && dlab_mechanisms_settle(call, err)) return err->code;
     return dlab_lengths_settle(call, err);
 }

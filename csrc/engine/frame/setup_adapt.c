@@ -4,6 +4,7 @@
 
 #include "engine/containers/text.h"
 #include "engine/frame/condition.h"
+#include "engine/frame/dependent_defaults.h"
 #include "engine/frame/load_model.h"
 #include "engine/frame/setup_internal.h"
 #include "engine/frame/switches.h"
@@ -35,6 +36,24 @@ static const dlab_field *first_changed(const dlab_setup *s, const char *names)
     return NULL;
 }
 
+/* The dependent defaults follow from what the host sets, and the host's values in turn win over them. */
+static int fit_row(dlab_setup *s, const dlab_adapter *adapter, const dlab_demand *demand, dlab_error *err)
+{
+    if (adapter->fit != NULL && adapter->fit(s->row, demand, err)) return err->code;
+    if (adapter->set_dependent == NULL) return DLAB_OK;
+    const dlab_call call = { .model = s->model,
+                             .params = &s->params,
+                             .rows = s->row,
+                             .row_count = 1,
+                             .pool = dlab_tables_pool(&s->tables),
+                             .chosen = s->chosen,
+                             .catalogue = s->catalogue,
+                             .watch = s->watch };
+    const int32_t read_path = demand->terms != NULL ? demand->terms->read_path : DLAB_READ_PATH_UNSTATED;
+    if (dlab_dependent_defaults_settle(&call, read_path, err)) return err->code;
+    return adapter->fit != NULL ? adapter->fit(s->row, demand, err) : DLAB_OK;
+}
+
 int dlab_setup_adapt(dlab_setup *s, const dlab_demand *demand, dlab_error *err)
 {
     const dlab_adapter *adapter = dlab_model_adapter(s->model);
@@ -61,7 +80,7 @@ int dlab_setup_adapt(dlab_setup *s, const dlab_demand *demand, dlab_error *err)
     const int cold_start = dlab_layout_number(&s->params, "cold_start");
     if (cold_start >= 0 && s->chosen[cold_start])
         own_demand.cold = dlab_field_number(&s->params.fields[cold_start], s->row) != 0;
-    return adapter->fit != NULL ? adapter->fit(s->row, &own_demand, err) : DLAB_OK;
+    return fit_row(s, adapter, &own_demand, err);
 }
 
 bool dlab_terms_has_chosen(const dlab_terms *terms, const char *name)

@@ -14,6 +14,7 @@
 #include "engine/protocol/open_load.h"
 #include "engine/protocol/resending.h"
 #include "engine/protocol/warmup.h"
+#include "engine/sim/store_fields.h"
 #include "engine/sim/world_internal.h"
 
 enum { THINK = DLAB_CLIENT_THINK, RETRY = DLAB_CLIENT_RETRY, GIVE_UP = DLAB_CLIENT_GIVE_UP };
@@ -33,35 +34,39 @@ static inline void note_operation(const dlab_client_rules *r, unsigned what, uin
     dlab_remark(out, r->notes + what, sequence, value);
 }
 
-const dlab_field dlab_client_fields[] = {
-    DLAB_FIELD(dlab_clients, clients, .dflt = -1, DLAB_OFF(-1), .min = 0, .max = DLAB_CLIENTS_MAX, .low = 1,
-               .high = 50, .log_scale = true, .group = "Clients",
-               .doc =
-                   "Number of clients. Each has at most one operation in progress. None: 10, or as many as "
-                   "client_rate needs, up to 10,000."),
-    DLAB_FIELD(dlab_clients, client_rate, DLAB_CLIENT_RATE, .when = "clients != 0"),
-    DLAB_FIELD(dlab_clients, client_pace, DLAB_CLIENT_PACE, .when = "clients != 0 and not client_rate"),
-    DLAB_FIELD(dlab_clients, keys, .is_assumption = true, .dflt = 5, .min = 1, .max = DLAB_KEYS_MAX, .low = 1,
-               .high = 50, .doc = "Number of registers that clients read and write."),
-    DLAB_FIELD(dlab_clients, read_fraction, DLAB_SHARE, .dflt = 0.5, .low = 0, .high = 1,
-               .when = "clients != 0", .label = "Share of reads",
-               .doc = "Fraction of operations that are reads."),
-    DLAB_FIELD(dlab_clients, op_timeout, .unit = "s", .display = "ms", .log_scale = true, .dflt = 2,
-               .min = 1e-3, .max = 1e6, .low = 0.1, .high = 60, .label = "Operation timeout",
-               .doc = "Time after which a client gives up an operation. Its outcome is then unknown."),
-    DLAB_END,
-};
+#define CLIENT_FIELDS(reads, timeout)                                                                        \
+    DLAB_FIELD(dlab_clients, clients, .dflt = -1, DLAB_OFF(-1), .min = 0, .max = DLAB_CLIENTS_MAX, .low = 1, \
+               .high = 50, .log_scale = true, .group = "Clients",                                            \
+               .doc =                                                                                        \
+                   "Number of clients. Each has at most one operation in progress. None: 10, or as many as " \
+                   "client_rate needs, up to 10,000."),                                                      \
+        DLAB_FIELD(dlab_clients, client_rate, DLAB_CLIENT_RATE, .when = "clients != 0"),                     \
+        DLAB_FIELD(dlab_clients, client_pace, DLAB_CLIENT_PACE, .when = "clients != 0 and not client_rate"), \
+        DLAB_FIELD(dlab_clients, keys, .is_assumption = true, .dflt = 5, .min = 1, .max = DLAB_KEYS_MAX,     \
+                   .low = 1, .high = 50, .doc = "Number of registers that clients read and write."),         \
+        DLAB_FIELD(dlab_clients, read_fraction, DLAB_SHARE, .dflt = (reads), .low = 0, .high = 1,            \
+                   .when = "clients != 0", .label = "Share of reads",                                        \
+                   .doc = "Fraction of operations that are reads."),                                         \
+        DLAB_FIELD(dlab_clients, op_timeout, .unit = "s", .display = "ms", .log_scale = true,                \
+                   .dflt = (timeout), .min = 1e-3, .max = 1e6, .low = 0.1, .high = 60,                       \
+                   .label = "Operation timeout",                                                             \
+                   .doc = "Time after which a client gives up an operation. Its outcome is then unknown."),  \
+        DLAB_END
+const dlab_field dlab_client_fields[] = { CLIENT_FIELDS(0.5, 2) };
+const dlab_field dlab_store_client_fields[] = { CLIENT_FIELDS(DLAB_STORE_READ_FRACTION, DLAB_STORE_TIMEOUT) };
 
-const dlab_field dlab_retrying_client_fields[] = {
-    DLAB_GROUP(dlab_retrying_clients, basic, dlab_client_fields, .group = "Clients"),
-    DLAB_FIELD(dlab_retrying_clients, cas_fraction, DLAB_SHARE, .dflt = 0, .low = 0, .high = 1,
-               .when = "clients != 0", .label = "Share of compare-and-sets",
-               .doc = "Fraction of operations that are compare-and-sets. The rest are writes."),
-    DLAB_FIELD(dlab_retrying_clients, retry_timeout, .unit = "s", .display = "ms", .log_scale = true,
-               .dflt = 0.3, .min = 1e-3, .max = 1e6, .low = 0.05, .high = 10,
-               .doc = "Time without a reply after which a client sends the operation to the next server."),
-    DLAB_END,
-};
+#define RETRYING_CLIENT_FIELDS(basic_fields)                                                                 \
+    DLAB_GROUP(dlab_retrying_clients, basic, basic_fields, .group = "Clients"),                              \
+        DLAB_FIELD(dlab_retrying_clients, cas_fraction, DLAB_SHARE, .dflt = 0, .low = 0, .high = 1,          \
+                   .when = "clients != 0", .label = "Share of compare-and-sets",                             \
+                   .doc = "Fraction of operations that are compare-and-sets. The rest are writes."),         \
+        DLAB_FIELD(dlab_retrying_clients, retry_timeout, .unit = "s", .display = "ms", .log_scale = true,    \
+                   .dflt = 0.3, .min = 1e-3, .max = 1e6, .low = 0.05, .high = 10,                            \
+                   .doc =                                                                                    \
+                       "Time without a reply after which a client sends the operation to the next server."), \
+        DLAB_END
+const dlab_field dlab_retrying_client_fields[] = { RETRYING_CLIENT_FIELDS(dlab_client_fields) };
+const dlab_field dlab_store_retrying_client_fields[] = { RETRYING_CLIENT_FIELDS(dlab_store_client_fields) };
 
 int dlab_retrying_clients_check(const dlab_retrying_clients *p, dlab_error *err)
 {

@@ -13,6 +13,7 @@
 #include "engine/sim/machines.h"
 #include "engine/sim/reach.h"
 #include "engine/sim/sites.h"
+#include "engine/sim/store_fields.h"
 #include "engine/sim/world_internal.h"
 #include "engine/swarm/hooks.h"
 #include "engine/swarm/trials.h"
@@ -20,27 +21,29 @@
 enum { TRACE_TABLE, HISTORY_TABLE };
 enum { PATIENCE_MAX = 1000000 }; /* s, as for heal_time */
 
-const dlab_field dlab_trial_fields[] = {
-    DLAB_GROUP(dlab_trial_params, network, dlab_network_fields, .group = "Network"),
-    DLAB_GROUP(dlab_trial_params, clocks, dlab_clock_fields, .group = "Clocks"),
-    DLAB_GROUP(dlab_trial_params, rates, dlab_fault_rate_fields),
-    DLAB_FIELD(dlab_trial_params, faults, DLAB_FAULTS_FIELD),
-    DLAB_FIELD(dlab_trial_params, duration, .unit = "s", .dflt = 10, .min = 1e-3, .max = 1e6, .low = 1,
-               .high = 60, .group = "Run", .label = "Run length",
-               .doc = "Simulated time with faults. Measurements end with it."),
-    DLAB_FIELD(dlab_trial_params, warmup, DLAB_SIMULATED, .dflt = 1, .low = 0, .high = 5,
-               .label = "Warm-up time", .doc = "Simulated time before measurements start."),
-    DLAB_FIELD(dlab_trial_params, heal_time, DLAB_SIMULATED, .dflt = 5, .low = 0, .high = 10,
-               .label = "Fault-free time at the end",
-               .doc =
-                   "Simulated time without faults after duration, in which the protocol must make progress. "
-                   "It is checked, but not measured unless warmup takes all of duration. 0: no such phase."),
-    DLAB_FIELD(dlab_trial_params, stop_on_violation, .dflt = 1,
-               .doc = "End the run at the first violation of an invariant."),
-    DLAB_FIELD(dlab_trial_params, check_history, .dflt = 1, .label = "History check",
-               .doc = "Check whether the history that clients saw is linearizable."),
-    DLAB_END,
-};
+#define TRIAL_FIELDS(network_fields)                                                                        \
+    DLAB_GROUP(dlab_trial_params, network, network_fields, .group = "Network"),                             \
+        DLAB_GROUP(dlab_trial_params, clocks, dlab_clock_fields, .group = "Clocks"),                        \
+        DLAB_GROUP(dlab_trial_params, rates, dlab_fault_rate_fields),                                       \
+        DLAB_FIELD(dlab_trial_params, faults, DLAB_FAULTS_FIELD),                                           \
+        DLAB_FIELD(dlab_trial_params, duration, .unit = "s", .dflt = 10, .min = 1e-3, .max = 1e6, .low = 1, \
+                   .high = 60, .group = "Run", .label = "Run length",                                       \
+                   .doc = "Simulated time with faults. Measurements end with it."),                         \
+        DLAB_FIELD(dlab_trial_params, warmup, DLAB_SIMULATED, .dflt = 1, .low = 0, .high = 5,               \
+                   .label = "Warm-up time", .doc = "Simulated time before measurements start."),            \
+        DLAB_FIELD(                                                                                         \
+            dlab_trial_params, heal_time, DLAB_SIMULATED, .dflt = 5, .low = 0, .high = 10,                  \
+            .label = "Fault-free time at the end",                                                          \
+            .doc =                                                                                          \
+                "Simulated time without faults after duration, in which the protocol must make progress. "  \
+                "It is checked, but not measured unless warmup takes all of duration. 0: no such phase."),  \
+        DLAB_FIELD(dlab_trial_params, stop_on_violation, .dflt = 1,                                         \
+                   .doc = "End the run at the first violation of an invariant."),                           \
+        DLAB_FIELD(dlab_trial_params, check_history, .dflt = 1, .label = "History check",                   \
+                   .doc = "Check whether the history that clients saw is linearizable."),                   \
+        DLAB_END
+const dlab_field dlab_trial_fields[] = { TRIAL_FIELDS(dlab_network_fields) };
+const dlab_field dlab_store_trial_fields[] = { TRIAL_FIELDS(dlab_store_network_fields) };
 
 const dlab_field dlab_trial_metric_fields[] = {
     DLAB_FIELD(dlab_trial_metrics, throughput, .unit = "1/s", .max = INFINITY,

@@ -8,6 +8,7 @@
 #include "engine/containers/rows.h"
 #include "engine/sim/network_sites.h"
 #include "engine/sim/reach.h"
+#include "engine/sim/store_fields.h"
 
 _Static_assert(sizeof(dlab_link) == 64, "a link is one cache line");
 
@@ -88,15 +89,17 @@ const dlab_table dlab_links_table = {
 #define LINKS                                                   \
     DLAB_FIELD(dlab_network, links, .table = &dlab_links_table, \
                .doc = "Links that differ: rows of from, to and what is different; see dl.topology."),
-const dlab_field dlab_network_fields[] = {
-    DLAB_FIELD(dlab_network, delay, .is_assumption = true, DELAY, .text = "lognormal(mean=0.5ms, scv=0.1)",
-               .group = "Network", .label = "Network delay",
-               .doc = "One-way delay of a message; the default makes a round trip of 1 ms."),
-    TROUBLES DLAB_FIELD(
-        dlab_network, ordering, .is_assumption = true, .choices = orderings, .label = "Message ordering",
-        .doc = "fifo: never delivered before one sent earlier on the same link, as over TCP."),
-    LINKS DLAB_END,
-};
+#define NETWORK_FIELDS(order)                                                                               \
+    DLAB_FIELD(dlab_network, delay, .is_assumption = true, DELAY, .text = "lognormal(mean=0.5ms, scv=0.1)", \
+               .group = "Network", .label = "Network delay",                                                \
+               .doc = "One-way delay of a message; the default makes a round trip of 1 ms."),               \
+        TROUBLES DLAB_FIELD(                                                                                \
+            dlab_network, ordering, .is_assumption = true, .choices = orderings, .dflt = (order),           \
+            .label = "Message ordering",                                                                    \
+            .doc = "fifo: never delivered before one sent earlier on the same link, as over TCP."),         \
+        LINKS DLAB_END
+const dlab_field dlab_network_fields[] = { NETWORK_FIELDS(DLAB_ORDERING_NONE) };
+const dlab_field dlab_store_network_fields[] = { NETWORK_FIELDS(DLAB_ORDERING_FIFO) };
 
 const dlab_field dlab_network_trouble_fields[] = { TROUBLES LINKS DLAB_END };
 

@@ -152,6 +152,12 @@ typedef struct dlab_adapter {
     /* Metrics that have no meaning on lab.testbed, such as those of its own clients; may be NULL. The
      * test bed reports neither these nor any that has the name of one of its own. */
     const char *unmeasured;
+    /* The parameters whose defaults follow from other settings, as a timeout does from the delay, and the
+     * function that gives them these values in a prepared row. Both may be NULL. It is called wherever the
+     * model runs, under a host between two calls of fit(). Of the terms, only `chosen` and `read_path` are set;
+     * `chosen` also has the parameters that differ from their defaults. */
+    const char *dependent;
+    void (*set_dependent)(void *params, const dlab_pool *pool, dlab_terms terms);
 } dlab_adapter;
 
 /* The adapter of a model; NULL if it cannot be a component. */

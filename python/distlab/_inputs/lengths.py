@@ -51,8 +51,9 @@ def list_to_state(model: Model, rows: Array, pool: Sequence[Array], names: Colle
 
 
 def list_free(model: Model, chosen: Collection[str]) -> list[str]:
-    """Return the lengths that a call with these parameters leaves to the core."""
-    names = (name for name in NAMES if name in model.fields and name not in chosen)
+    """Return the lengths and other numbers that a call with these parameters leaves to the core."""
+    dependent = model.adapter.dependent if model.adapter else ()
+    names = (name for name in (*NAMES, *dependent) if name in model.fields and name not in chosen)
     return [name for name in names if model.field(name).type in ("double", "int") and are_derived(model)]
 
 

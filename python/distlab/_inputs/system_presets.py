@@ -4,7 +4,8 @@ from __future__ import annotations
 
 BLOCKING_RAFT = (
     "storage=sync, batch_while_busy=false, commit_notice=at_once, append_resend=eager, resend=on_timeout,"
-    " batch=64, pipeline=8, log_capacity=4096, snapshot_every=1000, chunk_bytes=1024, stream_snapshots=false"
+    " batch=64, pipeline=8, log_capacity=4096, snapshot_every=1000, chunk_bytes=1024, stream_snapshots=false,"
+    " processing=none, ordering=none, op_timeout=2"
 )
 
 SYSTEMS: dict[str, dict[str, object]] = {
@@ -50,7 +51,8 @@ SYSTEMS: dict[str, dict[str, object]] = {
     "lagging_replicas": {
         "topology": "name=api, calls=cache, service=1ms; name=cache, calls=db, model=caching.tier(ttl=5s);"
         "name=db, model=replication.leader_follower_store(delay=50ms, read_routing=follower,"
-        " apply_time=exponential(0.9ms))",
+        " apply_time=exponential(0.9ms), processing=none, fsync=0, own_connections=false,"
+        " retry_timeout=none, op_timeout=2)",
         "workers": 64,
         "timeout": "1s",
         "max_attempts": 3,

@@ -3,7 +3,9 @@
 #include "models/consensus/paxos/component.h"
 
 #include "engine/base/assertion.h"
+#include "engine/containers/text.h"
 #include "engine/protocol/resending.h"
+#include "engine/sim/sites.h"
 #include "engine/sim/world_reach.h"
 #include "models/consensus/paxos/log.h"
 #include "models/consensus/paxos/probe.h"
@@ -118,25 +120,57 @@ static int apply_terms(dlab_paxos_settings *settings, const dlab_terms *terms, d
                          (long long)terms->nodes, DLAB_PAXOS_PROPOSERS_MAX);
     settings->nodes = terms->nodes;
     settings->value_size = terms->value_size;
-    settings->paxos.timeout = dlab_terms_timeout(terms, "timeout", settings->paxos.timeout);
-    /* As in Raft, a lease lasts as long as the others wait for a silent leader anyway. */
-    if (terms->read_path == DLAB_READ_PATH_LEASE && !dlab_terms_has_chosen(terms, "lease"))
-        settings->paxos.lease = settings->paxos.timeout;
-    dlab_fit_retry_timeout(terms, &settings->clients.retry_timeout);
     return DLAB_OK;
+}
+
+static bool has_chosen_any(const dlab_terms *terms, const char *names)
+{
+    for (dlab_listed_word name = dlab_first_word(terms->chosen); name.length > 0; name = dlab_next_word(name))
+        for (dlab_listed_word own = dlab_first_word(names); own.length > 0; own = dlab_next_word(own))
+            if (own.length == name.length && memcmp(own.text, name.text, own.length) == 0) return true;
+    return false;
+}
+
+#define OF_ROLES "proposers acceptors retry"
+#define OF_A_STORE                                                                                           \
+    "nodes clients client_rate client_pace keys read_fraction cas_fraction op_timeout retry_timeout driver " \
+    "resend value_size heartbeat_interval lease lease_margin log_capacity thrifty timeout_spread storage "   \
+    "batch_while_busy cold_start one_round_trip"
+
+static void set_dependent(void *params, const dlab_pool *pool, dlab_terms terms)
+{
+    dlab_paxos_settings *settings = params;
+    dlab_paxos_params *paxos = &settings->paxos;
+    if (has_chosen_any(&terms, OF_ROLES " stagger") && !has_chosen_any(&terms, "protocol " OF_A_STORE))
+        paxos->protocol = DLAB_PAXOS_SINGLE;
+    if (paxos->protocol == DLAB_PAXOS_SINGLE) { /* the setting of the papers, for which closed forms hold */
+        settings->costs.processing = settings->fsync = (dlab_distribution){ .kind = -1 };
+        settings->trial.network.ordering = DLAB_ORDERING_NONE;
+        return;
+    }
+
+    if (paxos->protocol == DLAB_PAXOS_MULTI && !dlab_terms_has_chosen(&terms, "nodes")) {
+        if (has_chosen_any(&terms, "phase1_quorum phase2_quorum quorum_system"))
+            settings->nodes = paxos->acceptors;
+        if (has_chosen_any(&terms, OF_ROLES)) settings->nodes = 0;
+    }
+    terms.timeout = settings->clients.basic.op_timeout;
+    terms.round_trip = dlab_network_longest_round_trip(&settings->trial.network,
+                                                       (uint32_t)paxos_server_count(settings), pool);
+    paxos->timeout = dlab_terms_timeout(&terms, "timeout", paxos->timeout);
+    /* As in Raft, a lease lasts as long as the others wait for a silent leader anyway. */
+    if (terms.read_path == DLAB_READ_PATH_LEASE) paxos->lease = paxos->timeout;
+    dlab_fit_retry_timeout(&terms, &settings->clients.retry_timeout);
+    settings->clients.basic.read_fraction *= 1 - settings->clients.cas_fraction;
 }
 
 static int fit_to_demand(void *params, const dlab_demand *demand, dlab_error *err)
 {
     dlab_paxos_settings *settings = params;
-    const dlab_terms *terms = demand->terms;
-    const bool is_cas = settings->paxos.protocol == DLAB_PAXOS_CAS;
-    const bool chose_protocol = is_cas || (terms != NULL && dlab_terms_has_chosen(terms, "protocol"));
-    if (chose_protocol && settings->paxos.protocol != DLAB_PAXOS_MULTI)
+    if (settings->paxos.protocol != DLAB_PAXOS_MULTI)
         return dlab_fail(err, DLAB_EINVAL, "protocol = %s runs only alone; as a store, use protocol=multi",
-                         is_cas ? "cas" : "single");
-    settings->paxos.protocol = DLAB_PAXOS_MULTI;
-    if (terms != NULL && apply_terms(settings, terms, err)) return err->code;
+                         settings->paxos.protocol == DLAB_PAXOS_CAS ? "cas" : "single");
+    if (demand->terms != NULL && apply_terms(settings, demand->terms, err)) return err->code;
     if (settings->nodes == 0) settings->nodes = settings->paxos.acceptors;
     if (demand->cold) settings->cold_start = true;
     return dlab_trial_fit(&settings->trial, &settings->clients.basic, settings->nodes, demand, err);
@@ -174,4 +208,6 @@ const dlab_adapter dlab_paxos_adapter = {
     .takes_reads = true,
     .fit = fit_to_demand,
     .traits = fill_traits,
+    .dependent = "protocol processing fsync ordering nodes timeout lease retry_timeout read_fraction",
+    .set_dependent = set_dependent,
 };

@@ -8,9 +8,11 @@
 const dlab_field dlab_paxos_fields[] = {
     DLAB_FIELD(
         dlab_paxos_params, protocol, .is_assumption = true, .choices = DLAB_NAMES(DLAB_PAXOS_PROTOCOLS),
-        .group = "Paxos", .on = "multi",
+        .dflt = DLAB_PAXOS_MULTI, .group = "Paxos",
         .doc = "What is agreed on. single: one value, once; multi: a log of commands, under a leader; cas: "
-               "registers without a log or a leader (CASPaxos)."),
+               "registers without a log or a leader (CASPaxos). The default is single if a call sets "
+               "proposers, acceptors, retry or stagger, and nothing of clients or logs. A single decision "
+               "has no processing, fsync or ordering unless the call sets them."),
     DLAB_FIELD(dlab_paxos_params, proposers, .is_assumption = true, .dflt = 2, .min = 1,
                .max = DLAB_PAXOS_PROPOSERS_MAX, .low = 1, .high = 5,
                .doc = "Number of proposers. With protocol=single each wants a value of its own."),
@@ -33,7 +35,7 @@ const dlab_field dlab_paxos_fields[] = {
     DLAB_FIELD(
         dlab_paxos_params, timeout, DLAB_TIMER, .dflt = 0.1, .low = 0.001, .high = 1,
         .doc = "Time without a quorum, or without a heartbeat of the leader, after which a proposer starts "
-               "a higher ballot."),
+               "a higher ballot. For a store, the default grows to five round trips."),
     DLAB_FIELD(dlab_paxos_params, one_round_trip, .when = "protocol = cas", .label = "One-round-trip updates",
                .doc = "An accept also asks for the promise of the next ballot, so that a proposer whose "
                       "register no other one has changed in between needs one round trip instead of two."),

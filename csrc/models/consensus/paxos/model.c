@@ -15,6 +15,7 @@
 #include "engine/frame/too_large.h"
 #include "engine/protocol/wall_clocks.h"
 #include "engine/protocol/warmup.h"
+#include "engine/sim/store_fields.h"
 #include "models/consensus/paxos/component.h"
 #include "models/consensus/paxos/outputs.h"
 #include "models/consensus/paxos/parcels.h"
@@ -66,18 +67,20 @@ static const dlab_field param_fields[] = {
                "A leader with a full log ignores commands. None: twice the number of clients, at least 64, "
                "and at least one for every 256 bytes of a snapshot. With nodes, half of the entries can be "
                "pending, and None is 20000."),
-    DLAB_GROUP(params, clients, dlab_retrying_client_fields, .when = "protocol != single"),
+    DLAB_GROUP(params, clients, dlab_store_retrying_client_fields, .when = "protocol != single"),
     DLAB_GROUP(params, client_driver, dlab_driver_fields, .when = "protocol != single and clients != 0"),
-    DLAB_GROUP(params, trial, dlab_trial_fields),
+    DLAB_GROUP(params, trial, dlab_store_trial_fields),
     DLAB_FIELD(params, interval, DLAB_READINGS_INTERVAL, .low = 1e-4, .high = 1, .group = "Run",
                .label = "Series interval",
                .doc = "Length of one interval of the series. None: a hundredth of duration; with "
                       "protocol=single, half the mean delay."),
     DLAB_BUG_FIELD,
-    DLAB_FIELD(params, nodes, .dflt = 0, DLAB_OFF(0), .min = 1, .max = DLAB_PAXOS_PROPOSERS_MAX, .low = 1,
-               .high = 9, .group = "Paxos", .when = "protocol = multi",
+    DLAB_FIELD(params, nodes, .dflt = DLAB_STORE_NODES, DLAB_OFF(0), .min = 1,
+               .max = DLAB_PAXOS_PROPOSERS_MAX, .low = 1, .high = 9, .group = "Paxos",
+               .when = "protocol = multi",
                .doc = "Number of machines that are each a proposer and an acceptor. Node 0 leads first. "
-                      "None: proposers and acceptors are separate nodes; in a graph, 5."),
+                      "None: proposers and acceptors are separate nodes, which is the default if a call sets "
+                      "their numbers; in a graph, 5. With quorums, the default is 5."),
     DLAB_FIELD(params, quorum_system, .optional = true, .label = "Quorum system",
                .doc = "A system from dl.quorums, or its text, such as 'a*b + c*d', where a is the first "
                       "acceptor. Its read quorums are those of phase 1, and its write quorums those of phase "
@@ -85,9 +88,9 @@ static const dlab_field param_fields[] = {
     DLAB_FIELD(params, thrifty, .when = "protocol = multi", .label = "Phase 2 to one quorum",
                .doc = "The leader sends entries only to the quorum that answered first. When one of its "
                       "members falls silent, it asks all acceptors and chooses again."),
-    DLAB_GROUP(params, costs, dlab_cost_fields),
-    DLAB_FIELD(params, fsync, DLAB_TIME, .optional = true, .low = 1e-5, .high = 0.1, .group = "Servers",
-               .label = "Time per fsync",
+    DLAB_GROUP(params, costs, dlab_store_cost_fields),
+    DLAB_FIELD(params, fsync, DLAB_TIME, .optional = true, .text = DLAB_STORE_FSYNC, .low = 1e-5, .high = 0.1,
+               .group = "Servers", .label = "Time per fsync",
                .doc =
                    "Time that a write to disk takes. With protocol=multi, votes that arrive meanwhile share "
                    "the next one. A server whose write fails restarts after timeout. None: no time."),
@@ -217,14 +220,33 @@ static bool heartbeats_are_late(const dlab_paxos_params *config)
            config->heartbeat_interval >= config->timeout;
 }
 
+/* Do processors and disks leave the timers a wide margin? Clients that wait for their replies have only so many
+ * messages under way. */
+static bool costs_are_light(const params *settings, const dlab_pool *pool)
+{
+    enum { MARGIN = 10 };
+    if (!paxos_has_costs(settings)) return true;
+    const dlab_costs *costs = &settings->costs;
+    const dlab_clients *clients = &settings->clients.basic;
+    if (clients->client_rate > 0 || isfinite(costs->node_bandwidth) || isfinite(costs->fsync_bytes))
+        return false;
+    const double processing =
+        dlab_takes_time(&costs->processing) ? dlab_distribution_mean(&costs->processing, pool) : 0;
+    const double fsync =
+        dlab_takes_time(&settings->fsync) ? dlab_distribution_mean(&settings->fsync, pool) : 0;
+    const double round = (double)(2 * paxos_server_count(settings) + 3) * processing;
+    const double wait = (double)dlab_client_count(clients) * round + 2 * fsync;
+    return MARGIN * round < settings->paxos.heartbeat_interval &&
+           MARGIN * wait < fmin(settings->paxos.timeout, settings->clients.retry_timeout);
+}
+
 /* Is progress expected? Single-decree proposers may duel indefinitely. The other protocols make progress if
- * timeouts exceed round trips and heartbeat intervals, and clients try another proposer before giving up.
- * Servers with costs can be overloaded. */
+ * timeouts exceed round trips and heartbeat intervals, and clients try another proposer before giving up. */
 static bool expects_progress(const params *settings, const dlab_pool *pool)
 {
     const dlab_paxos_params protocol = paxos_protocol_of(settings);
     return settings->paxos.protocol != DLAB_PAXOS_SINGLE && !heartbeats_are_late(&protocol) &&
-           !paxos_has_costs(settings) &&
+           costs_are_light(settings, pool) &&
            settings->clients.retry_timeout < settings->clients.basic.op_timeout &&
            2 * dlab_distribution_mean(&settings->trial.network.delay, pool) < settings->paxos.timeout;
 }
@@ -462,7 +484,7 @@ static const dlab_guarantee guarantees[] = {
         "phase1_quorum + phase2_quorum is above acceptors, or the reads of quorum_system meet its writes"),
     DLAB_NEEDS("linearizable", "protocol != single"),
     DLAB_NEEDS_THAT("progress", timers_suffice,
-                    "protocol is not single, there is no fsync, processing or node_bandwidth, timeout is "
+                    "protocol is not single, processors and disks are far from overloaded, timeout is "
                     "above a round trip and heartbeat_interval, and "
                     "retry_timeout is below op_timeout"),
     DLAB_ASSUMES("*", DLAB_NO_LOST_DISK),
@@ -514,7 +536,9 @@ const dlab_model dlab_consensus_paxos = {
     .warn_all = warn,
     .steps = steps,
     .target = target,
-    .small = "clients=1 keys=1 acceptors=3 operations=2 timeouts=0 batch_while_busy=false",
+    .small =
+        "clients=1 keys=1 acceptors=3 operations=2 timeouts=0 batch_while_busy=false "
+        "protocol=single nodes=none processing=none fsync=none ordering=none read_fraction=0.5 op_timeout=2",
     .recipes = dlab_paxos_recipes,
     .adapter = &dlab_paxos_adapter,
     .load = { .rates = "client_rate", .when = "client_rate" },

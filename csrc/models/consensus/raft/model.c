@@ -27,6 +27,7 @@
 #include "engine/protocol/wall_clocks.h"
 #include "engine/protocol/warmup.h"
 #include "engine/sim/sites.h"
+#include "engine/sim/store_fields.h"
 #include "models/consensus/raft/conditions.h"
 
 DLAB_DEFINE_BUGS(DLAB_RAFT_BUGS);
@@ -54,7 +55,7 @@ typedef struct metrics {
 
 /* The fields of dlab_retrying_client_fields, with a retry_timeout that can be off. */
 static const dlab_field client_fields[] = {
-    DLAB_GROUP(dlab_retrying_clients, basic, dlab_client_fields, .group = "Clients"),
+    DLAB_GROUP(dlab_retrying_clients, basic, dlab_store_client_fields, .group = "Clients"),
     DLAB_FIELD(dlab_retrying_clients, cas_fraction, DLAB_SHARE, .dflt = 0, .low = 0, .high = 1,
                .when = "clients != 0", .label = "Share of compare-and-sets",
                .doc = "Fraction of operations that are compare-and-sets. The rest are writes."),
@@ -69,8 +70,8 @@ static const dlab_field client_fields[] = {
 };
 
 static const dlab_field param_fields[] = {
-    DLAB_FIELD(params, nodes, .dflt = 5, .min = 1, .max = DLAB_RAFT_SERVERS_MAX, .low = 3, .high = 9,
-               .group = "Cluster", .label = "Voting servers",
+    DLAB_FIELD(params, nodes, .dflt = DLAB_STORE_NODES, .min = 1, .max = DLAB_RAFT_SERVERS_MAX, .low = 3,
+               .high = 9, .group = "Cluster", .label = "Voting servers",
                .doc = "Number of servers that vote at the start."),
     DLAB_FIELD(params, outsiders, .dflt = 0, .min = 0, .max = DLAB_RAFT_SERVERS_MAX - 1, .low = 0, .high = 4,
                .label = "Servers that can join",
@@ -98,10 +99,10 @@ static const dlab_field param_fields[] = {
                .doc = "One-way delay between clients and servers, where links has no row for them. None: "
                       "the same as delay."),
     DLAB_GROUP(params, raft, dlab_raft_fields),
-    DLAB_GROUP(params, costs, dlab_cost_fields, .group = "Servers"),
+    DLAB_GROUP(params, costs, dlab_store_cost_fields, .group = "Servers"),
     DLAB_GROUP(params, disks, dlab_disk_fields, .group = "Disks"),
     DLAB_GROUP(params, driver, dlab_raft_driver_fields),
-    DLAB_GROUP(params, trial, dlab_trial_fields),
+    DLAB_GROUP(params, trial, dlab_store_trial_fields),
     DLAB_BUG_FIELD,
     DLAB_END,
 };
@@ -368,14 +369,28 @@ static int fit_terms(params *p, const dlab_demand *demand, dlab_error *err)
         return dlab_fail(err, DLAB_EINVAL,
                          "outsiders = %lld must be below nodes = %lld, which here includes them",
                          (long long)p->outsiders, (long long)terms->nodes);
+    if (terms->value_size > DLAB_RAFT_COMMAND_MAX)
+        return dlab_fail(err, DLAB_ERANGE, "value_size = %g bytes, but Raft takes at most %d",
+                         terms->value_size, DLAB_RAFT_COMMAND_MAX);
+    p->raft.command_bytes = fmax(terms->value_size, 1);
     p->nodes = terms->nodes - p->outsiders;
     p->client_delay = (dlab_distribution){ .kind = -1 };
     p->disks.group_commit = true;
     p->clients.cas_fraction = 0;
-    p->clients.basic.op_timeout = terms->timeout;
-    dlab_fit_retry_timeout(terms, &p->clients.retry_timeout);
+    return DLAB_OK;
+}
+
+static void set_dependent(void *params_, const dlab_pool *pool, dlab_terms terms)
+{
+    params *p = params_;
     const dlab_raft_surroundings surroundings = surroundings_of(p, NULL);
-    return dlab_raft_fit_terms(&p->raft, terms, &surroundings, err);
+    terms.timeout = p->clients.basic.op_timeout;
+    terms.round_trip =
+        dlab_network_longest_round_trip(&p->trial.network, (uint32_t)(p->nodes + p->outsiders), pool);
+    dlab_raft_set_dependent(&p->raft, &terms, &surroundings);
+    terms.round_trip = fmax(terms.round_trip, 2 * mean_of(&p->client_delay, pool));
+    dlab_fit_retry_timeout(&terms, &p->clients.retry_timeout);
+    p->clients.basic.read_fraction *= 1 - p->clients.cas_fraction;
 }
 
 extern const dlab_model dlab_consensus_raft;
@@ -405,6 +420,8 @@ static const dlab_adapter adapter = {
     .takes_reads = true,
     .fit = fit,
     .traits = state_traits,
+    .dependent = DLAB_RAFT_DEPENDENT " retry_timeout read_fraction",
+    .set_dependent = set_dependent,
 };
 
 static bool timers_suffice(const void *params_, const dlab_pool *pool)
@@ -426,10 +443,15 @@ static bool margin_covers_drift(const void *params_, const dlab_pool *pool)
 #define NO_RESTARTS                                                                      \
     "not crash_rate and not leader_crash and not write_error and not disk_capacity and " \
     "not faults.kind = crash|disk_error|disk_full"
-#define SHORT_DELAYS                                                                       \
-    "election_timeout >= 2*heartbeat_interval and election_timeout >= 20*delay and "       \
-    "election_timeout >= 20*fsync and election_spread >= 10*delay and not processing and " \
-    "not node_bandwidth and not fsync_bytes and not client_delay and retry_timeout and "   \
+/* A few clients that wait for their replies cannot overload fast processors. */
+#define LIGHT_PROCESSING                                                                         \
+    "(not processing or processing <= " DLAB_STORE_PROCESSING " and not client_rate and "        \
+    "(not clients or clients <= 20) and op_timeout >= 500ms and heartbeat_interval >= 20ms and " \
+    "retry_timeout >= 100ms)"
+#define SHORT_DELAYS                                                                             \
+    "election_timeout >= 2*heartbeat_interval and election_timeout >= 20*delay and "             \
+    "election_timeout >= 20*fsync and election_spread >= 10*delay and " LIGHT_PROCESSING " and " \
+    "not node_bandwidth and not fsync_bytes and not client_delay and retry_timeout and "         \
     "op_timeout >= 4*retry_timeout"
 
 static const dlab_guarantee guarantees[] = {
@@ -494,7 +516,8 @@ const dlab_model dlab_consensus_raft = {
     .target = target,
     .small = "timeouts=2 nodes=3 clients=0 keys=1 pre_vote=false check_quorum=false batch=1 pipeline=1 "
              "log_capacity=16 snapshot_every=15 cold_start=true storage=sync batch_while_busy=false "
-             "commit_notice=at_once append_resend=eager stream_snapshots=false chunk_bytes=1024",
+             "commit_notice=at_once append_resend=eager stream_snapshots=false chunk_bytes=1024 "
+             "processing=none ordering=none read_fraction=0.5 op_timeout=2",
     .recipes = dlab_raft_recipes,
     .adapter = &adapter,
     .load = { .rates = "client_rate", .when = "client_rate" },

@@ -173,7 +173,8 @@ static dlab_setup *fit_store(const dlab_testbed_design *design, int32_t read_pat
     dlab_appender names = dlab_appender_of(chosen, sizeof chosen);
     for (int k = 0; k < store->params.count && err->code == DLAB_OK; k++) {
         if (dropped[k]) (void)dlab_field_set_default(&store->params.fields[k], store->row, err);
-        else if (store->chosen[k]) dlab_append(&names, "%s ", store->params.names[k]);
+        store->chosen[k] &= !dropped[k];
+        if (store->chosen[k]) dlab_append(&names, "%s ", store->params.names[k]);
     }
     dlab_terms terms = design->terms;
     terms.chosen = chosen;

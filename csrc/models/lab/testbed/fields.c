@@ -5,9 +5,9 @@
 #include <distlab/faults.h>
 #include <distlab/vocabulary.h>
 
+#include "engine/sim/store_fields.h"
 #include "models/lab/testbed/testbed.h"
 
-/* Unlike a store that runs alone, the test bed keeps the order of messages by default. */
 static const dlab_field delay_fields[] = {
     DLAB_FIELD(dlab_network, delay, .is_assumption = true, DLAB_TIME,
                .text = "lognormal(mean=0.5ms, scv=0.1)", .low = 1e-4, .high = 0.1, .group = "Network",
@@ -23,9 +23,10 @@ static const dlab_field delay_fields[] = {
 const dlab_field dlab_testbed_param_fields[] = {
     PARAM(model, .text = "consensus.raft", .group = "Design", .label = "Design",
           .doc = "Store under test, with its own parameters. `model.NAME` sets one of them."),
-    PARAM(nodes, .dflt = 3, .min = 1, .max = DLAB_TESTBED_NODES_MAX, .low = 3, .high = 9, .group = "Machines",
-          .label = "Machines", .doc = "Number of machines. Each has all roles, and machine 0 leads first."),
-    PARAM(processing, DLAB_TIME, .optional = true, .text = "50us", .low = 1e-6, .high = 1e-3,
+    PARAM(nodes, .dflt = DLAB_STORE_NODES, .min = 1, .max = DLAB_TESTBED_NODES_MAX, .low = 3, .high = 9,
+          .group = "Machines", .label = "Machines",
+          .doc = "Number of machines. Each has all roles, and machine 0 leads first."),
+    PARAM(processing, DLAB_TIME, .optional = true, .text = DLAB_STORE_PROCESSING, .low = 1e-6, .high = 1e-3,
           .label = "Processing time",
           .doc = "Time a machine takes to process a message, a timer or a completed write to disk. None: no "
                  "time."),
@@ -33,8 +34,9 @@ const dlab_field dlab_testbed_param_fields[] = {
           .low = 1e6, .high = 1e10, .log_scale = true, .label = "Bandwidth of a machine",
           .doc = "Bandwidth of a machine's network card in each direction, which all its links share. None: "
                  "no limit."),
-    PARAM(fsync, .is_assumption = true, .unit = "s", .display = "ms", .optional = true, .text = "1ms",
-          .min = 0, .max = 1e3, .low = 1e-5, .high = 0.02, .log_scale = true, .label = "Time per fsync",
+    PARAM(fsync, .is_assumption = true, .unit = "s", .display = "ms", .optional = true,
+          .text = DLAB_STORE_FSYNC, .min = 0, .max = 1e3, .low = 1e-5, .high = 0.02, .log_scale = true,
+          .label = "Time per fsync",
           .doc = "Time an fsync takes. One runs at a time, and commits a group of writes. None: no time."),
     PARAM(fsync_bytes, .unit = "byte", DLAB_OFF(INFINITY), .dflt = 1 << 20, .min = 1, .max = 1e12,
           .low = 4096, .high = 1e7, .log_scale = true, .when = "fsync", .label = "Bytes per fsync",
@@ -47,15 +49,15 @@ const dlab_field dlab_testbed_param_fields[] = {
     PARAM(clients, DLAB_OFF(0), .min = 1, .max = DLAB_CLIENTS_MAX, .low = 1, .high = 100, .log_scale = true,
           .doc = "Number of clients in a closed loop. Each sends its next request as soon as it has a reply, "
                  "or 10 ms after a failure. None: requests come at arrival_rate."),
-    PARAM(read_fraction, .is_assumption = true, DLAB_SHARE, .dflt = 0.9, .label = "Share of reads",
-          .doc = "Share of requests that are reads."),
+    PARAM(read_fraction, .is_assumption = true, DLAB_SHARE, .dflt = DLAB_STORE_READ_FRACTION,
+          .label = "Share of reads", .doc = "Share of requests that are reads."),
     PARAM(keys, .dflt = 1000, .min = 1, .max = DLAB_KEYS_MAX, .low = 1, .high = 1e4, .log_scale = true,
           .doc = "Number of keys."),
     PARAM(zipf, DLAB_ZIPF, .when = "keys > 1", .label = "Zipf exponent",
           .doc = "Skew of the keys: the k-th most popular gets a share proportional to k^-zipf."),
     PARAM(value_size, .unit = "byte", .dflt = 100, .min = 1, .max = 1e7, .low = 10, .high = 1e5,
           .log_scale = true, .doc = "Size of a value, in messages and on disks."),
-    PARAM(timeout, DLAB_TIMER, .dflt = 1, .low = 0.1, .high = 5,
+    PARAM(timeout, DLAB_TIMER, .dflt = DLAB_STORE_TIMEOUT, .low = 0.1, .high = 5,
           .doc = "Time from its arrival after which a request fails. It sets no timer of the protocol."),
     PARAM(connections, DLAB_OFF(0), .min = 1, .max = DLAB_CLIENTS_MAX, .low = 10, .high = 5000,
           .log_scale = true,

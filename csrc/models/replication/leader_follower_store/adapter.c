@@ -2,6 +2,7 @@
 #include <math.h>
 
 #include "engine/protocol/resending.h"
+#include "engine/sim/sites.h"
 #include "models/replication/leader_follower_store/parameters.h"
 
 /* Set the load, and *seconds to a length of the run that the model's check accepts. */
@@ -32,12 +33,6 @@ static int fit_protocol(dlab_leader_follower_store_params *store, const dlab_ter
     store->followers = terms->nodes - fewest;
     store->write_size = terms->value_size;
     store->op_timeout = fmin(fmax(terms->timeout, 1e-3), 1e6);
-    store->failover_timeout = dlab_terms_timeout(terms, "failover_timeout", store->failover_timeout);
-    /* A candidate waits for its votes for one heartbeat_interval or more. */
-    if (!dlab_terms_has_chosen(terms, "heartbeat_interval"))
-        store->heartbeat_interval =
-            fmax(store->heartbeat_interval, fmin(terms->round_trip, store->failover_timeout / 4));
-
     store->slow_follower = 1; /* all machines are alike */
     return DLAB_OK;
 }
@@ -55,16 +50,33 @@ static void fit_reads(dlab_leader_follower_store_params *store, const dlab_terms
 
 static int apply_terms(leader_follower_params *row, const dlab_terms *terms, dlab_error *err)
 {
-    row->client_delay = row->delay;
+    if (!row->own_connections) row->client_delay = row->delay;
     row->driver.applications = 1; /* in each group of clients */
     row->driver.beside_servers = false;
-    if (!dlab_terms_has_chosen(terms, "own_connections")) row->own_connections = true;
-    dlab_fit_retry_timeout(terms, &row->retry_timeout);
-    /* The clients of the other stores wait for their retry too, when no server names a leader. */
-    if (row->retry_timeout > 0 && !dlab_terms_has_chosen(terms, "retry_delay"))
-        row->timing.retry_delay = row->retry_timeout;
-    fit_reads(&row->store, terms);
     return fit_protocol(&row->store, terms, err);
+}
+
+static void set_dependent(void *params_, const dlab_pool *pool, dlab_terms terms)
+{
+    leader_follower_params *row = params_;
+    dlab_leader_follower_store_params *store = &row->store;
+    const dlab_network network = { .delay = row->delay, .links = row->network.links };
+    terms.timeout = store->op_timeout;
+    terms.round_trip =
+        dlab_network_longest_round_trip(&network, (uint32_t)(1 + store->followers + store->witnesses), pool);
+    store->failover_timeout = dlab_terms_timeout(&terms, "failover_timeout", store->failover_timeout);
+    /* A candidate waits for its votes for one heartbeat_interval or more. */
+    store->heartbeat_interval =
+        fmax(store->heartbeat_interval, fmin(terms.round_trip, store->failover_timeout / 4));
+    fit_reads(store, &terms);
+
+    if (dlab_terms_has_chosen(&terms, "client_delay")) {
+        row->own_connections = false;
+        terms.round_trip = fmax(terms.round_trip, 2 * dlab_distribution_mean(&row->client_delay, pool));
+    }
+    dlab_fit_retry_timeout(&terms, &row->retry_timeout);
+    /* The clients of the other stores wait for their retry too, when no server names a leader. */
+    row->timing.retry_delay = row->retry_timeout > 0 ? row->retry_timeout : LEADER_FOLLOWER_RETRY_DELAY;
 }
 
 static void state_traits(const void *params_, const dlab_pool *pool, dlab_traits *traits)
@@ -103,4 +115,7 @@ const dlab_adapter dlab_leader_follower_store_adapter = {
     .takes_reads = true,
     .fit = fit,
     .traits = state_traits,
+    .dependent = "failover_timeout heartbeat_interval read_routing fencing own_connections retry_timeout "
+                 "retry_delay",
+    .set_dependent = set_dependent,
 };

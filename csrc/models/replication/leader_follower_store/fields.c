@@ -3,6 +3,7 @@
 
 #include <distlab/vocabulary.h>
 
+#include "engine/sim/store_fields.h"
 #include "models/replication/leader_follower_store/internal.h"
 
 const dlab_field dlab_leader_follower_store_fields[] = {
@@ -103,8 +104,8 @@ const dlab_field dlab_leader_follower_store_fields[] = {
                .label = "Time between reads",
                .doc = "Time from the reply to a session's read to its next read."),
     DLAB_FIELD(dlab_leader_follower_store_params, op_timeout, .is_assumption = true, .unit = "s",
-               .display = "ms", .log_scale = true, .dflt = 2, .min = 1e-3, .max = 1e6, .low = 1e-3,
-               .high = 60, .label = "Operation timeout",
+               .display = "ms", .log_scale = true, .dflt = DLAB_STORE_TIMEOUT, .min = 1e-3, .max = 1e6,
+               .low = 1e-3, .high = 60, .label = "Operation timeout",
                .doc = "Time after which a session gives up an operation. Its outcome is then unknown."),
 
     DLAB_FIELD(dlab_leader_follower_store_params, failover,
@@ -129,8 +130,6 @@ const dlab_field dlab_leader_follower_store_fields[] = {
     DLAB_END,
 };
 
-#define RETRY_DELAY 0.1 /* s */
-
 const dlab_field dlab_leader_follower_store_timing_fields[] = {
     DLAB_FIELD(dlab_leader_follower_store_timing, ship_level,
                .choices = DLAB_NAMES(DLAB_LEADER_FOLLOWER_STORE_SHIP_LEVELS), .group = "Timing of the log",
@@ -146,10 +145,10 @@ const dlab_field dlab_leader_follower_store_timing_fields[] = {
                .low = 0.01, .high = 10, .label = "Replay delay",
                .doc = "Age that a write must have, by the follower's clock, before it is replayed. A "
                       "follower that takes over or restarts does not wait. None: no delay."),
-    DLAB_FIELD(dlab_leader_follower_store_timing, retry_delay, DLAB_TIMER, .dflt = RETRY_DELAY, .low = 0.01,
+    DLAB_FIELD(dlab_leader_follower_store_timing, retry_delay, DLAB_TIMER, .dflt = 0.3, .low = 0.01,
                .high = 1, .group = "Retries",
                .doc = "Wait before a session repeats a request that was refused twice or more. It is at "
-                      "most a quarter of op_timeout."),
+                      "most a quarter of op_timeout. The default is retry_timeout, or 0.1 s without one."),
     DLAB_FIELD(dlab_leader_follower_store_timing, reconnect_interval, .unit = "s", DLAB_OFF(0), .min = 1e-3,
                .max = 1e6, .low = 0.1, .high = 60, .log_scale = true,
                .doc = "Time between a follower's attempts to connect, after a crash of the leader or a cut "
@@ -222,8 +221,8 @@ dlab_leader_follower_store dlab_leader_follower_store_of(const dlab_leader_follo
         .long_ns = dlab_ns(settings->long_txn),
         .lock_ns = dlab_ns(settings->replay_lock),
         .stall_ns = dlab_ns(settings->stall_start),
-        .retry_ns = dlab_ns(fmin(RETRY_DELAY, settings->op_timeout / 4)),
-        .brief_ns = dlab_ns(RETRY_DELAY)
+        .retry_ns = dlab_ns(fmin(LEADER_FOLLOWER_RETRY_DELAY, settings->op_timeout / 4)),
+        .brief_ns = dlab_ns(LEADER_FOLLOWER_RETRY_DELAY)
     };
     store.servers = store.copies + (uint32_t)settings->witnesses;
     store.majority = store.servers / 2 + 1;

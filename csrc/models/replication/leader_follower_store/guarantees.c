@@ -1,6 +1,8 @@
 /* Which invariants the settings of the store guarantee. */
 #include "models/replication/leader_follower_store/parameters.h"
 
+#include "engine/sim/store_fields.h"
+
 extern const dlab_model dlab_replication_leader_follower_store;
 
 bool dlab_leader_follower_store_guarantees_that(const leader_follower_params *p, const dlab_pool *pool,
@@ -34,6 +36,12 @@ static bool reads_own_writes(const void *params_, const dlab_pool *pool)
 }
 
 #define LEASES_HOLD "not pause_rate and " DLAB_NO_FAULT_OF_LEASES
+/* This load takes less than half of the leader's processor. */
+#define LIGHT_PROCESSING                                                                                     \
+    "(not processing or processing <= " DLAB_STORE_PROCESSING                                                \
+    " and write_rate <= 1000 and not read_rate and "                                                         \
+    "reads <= 1 and followers <= 2 and profile = steady and not faults.kind = load and op_timeout >= 500ms " \
+    "and heartbeat_interval >= 20ms)"
 #define SHORT_DELAYS                                                                   \
     "failover_timeout >= 4*heartbeat_interval and heartbeat_interval >= 10*delay and " \
     "op_timeout >= 20*delay and op_timeout >= 20*client_delay and op_timeout >= 20*fsync"
@@ -52,7 +60,7 @@ const dlab_guarantee dlab_leader_follower_store_guarantees[] = {
     DLAB_NEEDS("progress|availability", "failover = quorum and not loss and not bandwidth and " SHORT_DELAYS),
     DLAB_NEEDS("progress|availability", "not reconnect_interval"),
     DLAB_NEEDS("progress|availability", "ordering = fifo and not links and not reorder and not corrupt"),
-    DLAB_NEEDS("progress|availability", "not processing and not node_bandwidth and not fsync_bytes"),
+    DLAB_NEEDS("progress|availability", LIGHT_PROCESSING " and not node_bandwidth and not fsync_bytes"),
     DLAB_NEEDS("progress", "heal_time >= 4*failover_timeout"),
     DLAB_NEEDS("availability", "fencing = lease|both and (ack = async or ack = majority and not witnesses)"),
     DLAB_ASSUMES("acknowledged_writes_kept|linearizable", DLAB_NO_LOST_DISK),

@@ -215,6 +215,8 @@ int dlab_leader_follower_store_check(const dlab_leader_follower_store_params *se
 
 /* Settings for when the log is flushed, shipped and replayed, and when a request is repeated. By default, all
  * members are zero. */
+#define LEADER_FOLLOWER_RETRY_DELAY 0.1 /* s, without a retry_timeout */
+
 typedef struct dlab_leader_follower_store_timing {
     int32_t ship_level;
     double flush_page, apply_delay, retry_delay;

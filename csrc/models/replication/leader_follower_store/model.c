@@ -18,6 +18,7 @@
 #include "models/replication/leader_follower_store/parameters.h"
 #include "engine/frame/account.h"
 #include "engine/protocol/warmup.h"
+#include "engine/sim/store_fields.h"
 
 #define CRASHES "crash_rate=0.2 restart=3s failover_timeout=0.5 heartbeat_interval=0.1 write_rate=200 "
 #define PARTITIONS \
@@ -62,7 +63,7 @@ static const dlab_field param_fields[] = {
     DLAB_FIELD(params, bandwidth, .unit = "byte/s", .dflt = INFINITY, DLAB_OFF(INFINITY), .min = 1,
                .max = 1e15, .low = 1e5, .high = 1e9, .log_scale = true,
                .doc = "Bandwidth of each link. None: no limit."),
-    DLAB_FIELD(params, fsync, DLAB_TIME, .text = "0", .low = 1e-5, .high = 0.1, .group = "Disks",
+    DLAB_FIELD(params, fsync, DLAB_TIME, .text = DLAB_STORE_FSYNC, .low = 1e-5, .high = 0.1, .group = "Disks",
                .label = "Time per fsync",
                .doc =
                    "Time an fsync takes; writes issued meanwhile share the next one. 0: writes are durable "
@@ -84,22 +85,23 @@ static const dlab_field param_fields[] = {
     DLAB_BUG_FIELD,
     DLAB_GROUP(params, timing, dlab_leader_follower_store_timing_fields),
     DLAB_FIELD(
-        params, retry_timeout, DLAB_OFF(0), .unit = "s", .display = "ms", .log_scale = true, .min = 1e-3,
-        .max = 1e6, .low = 0.05, .high = 10,
+        params, retry_timeout, .dflt = 0.3, DLAB_OFF(0), .unit = "s", .display = "ms", .log_scale = true,
+        .min = 1e-3, .max = 1e6, .low = 0.05, .high = 10,
         .doc = "Time without a reply after which a session chooses a server again and resends its operation. "
                "A leader recognises a write that its log holds already. None: it waits for op_timeout."),
     DLAB_GROUP(params, client_driver, dlab_driver_fields),
-    DLAB_GROUP(params, costs, dlab_cost_fields),
+    DLAB_GROUP(params, costs, dlab_store_cost_fields),
     DLAB_GROUP(params, network, dlab_leader_follower_store_link_fields),
     DLAB_FIELD(params, fsync_spread, DLAB_FSYNC_SPREAD, .when = "fsync", .group = "Disks"),
     DLAB_FIELD(params, batch_while_busy, .dflt = 1, .when = "followers and upon processing",
                .group = "Timing of the log", .label = "Batches while busy",
                .doc = "The leader ships together the writes that arrived while it was busy, and a follower "
                       "confirms them once. Otherwise each write has messages of its own."),
-    DLAB_FIELD(params, own_connections, .group = "Network", .label = "A connection for each session",
+    DLAB_FIELD(params, own_connections, .dflt = 1, .group = "Network",
+               .label = "A connection for each session",
                .doc = "Each session has its own connections, with the delay of those between servers, and "
                       "its messages are as large as their values. Otherwise an application's sessions share "
-                      "them, with client_delay."),
+                      "them, with client_delay. That is the default if a call sets client_delay."),
     DLAB_END,
 };
 
@@ -495,7 +497,8 @@ const dlab_model dlab_replication_leader_follower_store = {
     .time_scales = time_scales,
     .steps = steps,
     .target = target,
-    .small = "timeouts=1 operations=1 in_flight=6 followers=2 keys=1 ack=majority fencing=off reads=0",
+    .small = "timeouts=1 operations=1 in_flight=6 followers=2 keys=1 ack=majority fencing=off reads=0 "
+             "processing=none fsync=0 own_connections=false retry_timeout=none retry_delay=0.1 op_timeout=2",
     .recipes = dlab_leader_follower_store_recipes,
     .adapter = &dlab_leader_follower_store_adapter,
     .course = "lag.applied lag.lag",

@@ -5,8 +5,8 @@
 
 #include "engine/sim/sites.h"
 
-void dlab_leaderless_quorum_kv_apply_terms(dlab_leaderless_quorum_kv_params *store, bool has_quorums,
-                                           const dlab_terms *terms)
+void dlab_leaderless_quorum_kv_set_dependent(dlab_leaderless_quorum_kv_params *store, bool has_quorums,
+                                             const dlab_terms *terms)
 {
     const int64_t wanted = has_quorums ? DLAB_LEADERLESS_QUORUM_KV_REPLICAS_MAX : store->n;
     if (!dlab_terms_has_chosen(terms, "n")) store->n = terms->nodes < wanted ? terms->nodes : wanted;
@@ -15,11 +15,9 @@ void dlab_leaderless_quorum_kv_apply_terms(dlab_leaderless_quorum_kv_params *sto
     if (!dlab_terms_has_chosen(terms, "w") && !has_quorums) store->w = store->n / 2 + 1;
     store->replica_timeout = dlab_terms_timeout(terms, "replica_timeout", store->replica_timeout);
     /* A single lost message must not count against a server that answers other requests. */
-    if (dlab_terms_has_chosen(terms, "failure_timeout") ||
-        store->coordinator == DLAB_LEADERLESS_QUORUM_KV_BY_CLIENT)
-        return;
-    store->failure_timeout = store->replica_timeout;
-    if (!dlab_terms_has_chosen(terms, "heartbeat_interval")) store->heartbeat_interval = INFINITY;
+    if (store->coordinator == DLAB_LEADERLESS_QUORUM_KV_BY_CLIENT) return;
+    if (!dlab_terms_has_chosen(terms, "failure_timeout")) store->failure_timeout = store->replica_timeout;
+    else if (isfinite(store->failure_timeout)) store->heartbeat_interval = 1;
 }
 
 void dlab_leaderless_quorum_kv_traits(const dlab_leaderless_quorum_kv_params *store, bool has_quorums,

@@ -6,9 +6,9 @@
 
 #include "models/replication/leaderless_quorum_kv/leaderless_quorum_kv.h"
 
-/* Set n, r, w and the failure detector, unless the design has chosen them. */
-void dlab_leaderless_quorum_kv_apply_terms(dlab_leaderless_quorum_kv_params *store, bool has_quorums,
-                                           const dlab_terms *terms);
+/* Set n, r, w and the failure detector, as far as the user has left them open. */
+void dlab_leaderless_quorum_kv_set_dependent(dlab_leaderless_quorum_kv_params *store, bool has_quorums,
+                                             const dlab_terms *terms);
 
 void dlab_leaderless_quorum_kv_traits(const dlab_leaderless_quorum_kv_params *store, bool has_quorums,
                                       dlab_traits *traits);

@@ -3,6 +3,7 @@
 
 #include <distlab/vocabulary.h>
 
+#include "engine/sim/store_fields.h"
 #include "models/replication/leaderless_quorum_kv/internal.h"
 
 #define SECONDS .unit = "s", .min = 1e-3, .max = 1e6, .log_scale = true
@@ -11,9 +12,10 @@ const dlab_field dlab_leaderless_quorum_kv_fields[] = {
     DLAB_FIELD(dlab_leaderless_quorum_kv_params, n, REPLICAS, .dflt = 3, .group = "Store",
                .label = "Replicas per key N", .doc = "Number of replicas of each key."),
     DLAB_FIELD(dlab_leaderless_quorum_kv_params, r, REPLICAS, .dflt = 2, .label = "Read quorum R",
-               .doc = "Number of replicas whose replies a read waits for."),
+               .doc = "Number of replicas whose replies a read waits for. The default is a majority of n."),
     DLAB_FIELD(dlab_leaderless_quorum_kv_params, w, REPLICAS, .dflt = 2, .label = "Write quorum W",
-               .doc = "Number of replicas that must store a write before it is acknowledged."),
+               .doc = "Number of replicas that must store a write before it is acknowledged. The default is "
+                      "a majority of n."),
     DLAB_FIELD(dlab_leaderless_quorum_kv_params, read_repair,
                .choices = DLAB_NAMES(DLAB_LEADERLESS_QUORUM_KV_REPAIRS),
                .dflt = DLAB_LEADERLESS_QUORUM_KV_REPAIR_ASYNC,
@@ -50,7 +52,8 @@ const dlab_field dlab_leaderless_quorum_kv_fields[] = {
         .doc =
             "Time after which a coordinator keeps a hint for a replica that does not answer, or asks others. "
             "Without a failure_timeout, it also takes the replica for unavailable. Operations "
-            "for which too few are left are refused at once. None: it waits."),
+            "for which too few are left are refused at once. The default grows to five round trips. None: it "
+            "waits."),
     DLAB_FIELD(
         dlab_leaderless_quorum_kv_params, sloppy, .label = "Sloppy quorum",
         .doc = "Sloppy quorum: the next server on the ring takes the place of an unavailable replica, and "
@@ -103,8 +106,8 @@ const dlab_field dlab_leaderless_quorum_kv_fields[] = {
         .doc = "Time after which replicas forget that a key was deleted. One that missed the delete until "
                "then brings the old value back."),
 
-    DLAB_FIELD(dlab_leaderless_quorum_kv_params, fsync, DLAB_TIME, .text = "0s", .low = 1e-5, .high = 0.1,
-               .group = "Disks", .label = "Time per fsync",
+    DLAB_FIELD(dlab_leaderless_quorum_kv_params, fsync, DLAB_TIME, .text = DLAB_STORE_FSYNC, .low = 1e-5,
+               .high = 0.1, .group = "Disks", .label = "Time per fsync",
                .doc = "Time that a write to disk takes; one runs at a time."),
     DLAB_FIELD(dlab_leaderless_quorum_kv_params, fsync_lie, DLAB_SHARE, .low = 0, .high = 0.1,
                .label = "Falsely confirmed fsyncs",
@@ -121,18 +124,21 @@ const dlab_field dlab_leaderless_quorum_kv_fields[] = {
                "arrives; async: it goes on with all operations, and writes share the fsyncs of a "
                "commit log. With siblings it is always sync."),
 
-    DLAB_FIELD(dlab_leaderless_quorum_kv_params, failure_timeout, DLAB_TIMER, .dflt = INFINITY,
-               DLAB_OFF(INFINITY), .low = 1, .high = 60, .group = "Replicas that do not answer",
+    DLAB_FIELD(dlab_leaderless_quorum_kv_params, failure_timeout, DLAB_TIMER, .dflt = 0.5,
+               .when = "conflict = lww and coordinator != client", DLAB_OFF(INFINITY), .low = 0.5, .high = 60,
+               .group = "Replicas that do not answer",
                .doc = "Silence after which a server takes another for unavailable. Until then, it accepts "
-                      "operations that need the other. None: one missed replica_timeout is enough."),
+                      "operations that need the other. The default follows replica_timeout. None: one missed "
+                      "replica_timeout is enough."),
     DLAB_FIELD(dlab_leaderless_quorum_kv_params, read_timeout, DLAB_TIMER, .dflt = INFINITY,
                DLAB_OFF(INFINITY), .low = 1e-3, .high = 5, .label = "Replica timeout of reads",
                .doc = "Time that replaces replica_timeout while a coordinator waits for copies to read. "
                       "None: the same."),
-    DLAB_FIELD(dlab_leaderless_quorum_kv_params, heartbeat_interval, DLAB_TIMER, .dflt = 1,
+    DLAB_FIELD(dlab_leaderless_quorum_kv_params, heartbeat_interval, DLAB_TIMER, .dflt = INFINITY,
                DLAB_OFF(INFINITY), .low = 0.1, .high = 5, .when = "failure_timeout",
                .doc = "Time between the heartbeats that each server sends to all others. None: a server "
-                      "notices silence only when one of its requests times out."),
+                      "notices silence only when one of its requests times out. The default is 1 s if a call "
+                      "sets failure_timeout."),
     DLAB_FIELD(
         dlab_leaderless_quorum_kv_params, handoff, .choices = DLAB_NAMES(DLAB_LEADERLESS_QUORUM_KV_HANDOFFS),
         .label = "Schedule of hinted handoff",
@@ -177,6 +183,9 @@ dlab_leaderless_quorum_kv_in_effect(const dlab_leaderless_quorum_kv_params *give
     dlab_leaderless_quorum_kv_params settings = *given;
     if (isinf(leaderless_query_timeout(given)) || given->coordinator == DLAB_LEADERLESS_QUORUM_KV_BY_CLIENT)
         settings.drop_late_replies = false;
+    if (given->coordinator == DLAB_LEADERLESS_QUORUM_KV_BY_CLIENT ||
+        given->conflict == DLAB_LEADERLESS_QUORUM_KV_SIBLINGS)
+        settings.failure_timeout = INFINITY;
     /* A server would give a repeated delete a new timestamp. */
     if (given->delete_fraction > 0 && given->coordinator != DLAB_LEADERLESS_QUORUM_KV_BY_CLIENT &&
         given->timestamps != DLAB_LEADERLESS_QUORUM_KV_STAMP_CLIENT)

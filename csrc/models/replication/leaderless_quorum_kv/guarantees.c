@@ -4,6 +4,7 @@
 
 #include "components/quorum_sets/quorum_rule.h"
 #include "engine/frame/guarantees.h"
+#include "engine/sim/store_fields.h"
 #include "models/replication/leaderless_quorum_kv/params.h"
 
 /* Can a crash lose writes that wait for their periodic fsync? A killed process leaves them in the cache. */
@@ -54,6 +55,12 @@ static bool keeps_tombstones(const void *params_, const dlab_pool *pool)
     return p->store.delete_fraction == 0 || p->store.gc_grace > p->trial.duration + p->trial.heal_time;
 }
 
+/* A few clients that wait for their replies cannot overload fast processors. */
+#define LIGHT_PROCESSING                                                                                     \
+    "(not processing or processing <= " DLAB_STORE_PROCESSING " and not client_rate and "                    \
+    "(not clients or clients <= 20) and op_timeout >= 500ms and nodes <= 10 and not heartbeat_interval and " \
+    "(not replica_timeout or replica_timeout >= 100ms) and (not retry_timeout or retry_timeout >= 100ms) "   \
+    "and not read_timeout)"
 #define CLOCKS_ORDER_WRITES DLAB_CLOCKS_AGREE " and not pause_rate and " DLAB_NO_FAULT_OF_TIME
 
 extern const dlab_model dlab_replication_leaderless_quorum_kv;
@@ -80,7 +87,7 @@ const dlab_guarantee dlab_leaderless_quorum_kv_guarantees[] = {
     DLAB_NEEDS("progress", DLAB_GOOD_NETWORK
                " and op_timeout >= 20*delay and op_timeout >= 20*fsync and "
                "(not replica_timeout or replica_timeout >= 20*delay and replica_timeout >= 20*fsync)"),
-    DLAB_NEEDS("progress", "not processing and not node_bandwidth and not fsync_bytes"),
+    DLAB_NEEDS("progress", LIGHT_PROCESSING " and not node_bandwidth and not fsync_bytes"),
     /* A replica that was silent is not asked again until it has answered a ping. */
     DLAB_NEEDS(
         "progress",

@@ -21,6 +21,7 @@
 #include "engine/protocol/trial_rules.h"
 #include "engine/protocol/warmup.h"
 #include "engine/sim/sites.h"
+#include "engine/sim/store_fields.h"
 #include "models/replication/leaderless_quorum_kv/search.h"
 #include "models/replication/leaderless_quorum_kv/component.h"
 #include "models/replication/leaderless_quorum_kv/probe.h"
@@ -63,18 +64,19 @@ static const dlab_field driver_fields[] = {
 };
 
 static const dlab_field param_fields[] = {
-    DLAB_FIELD(params, nodes, .dflt = 6, .min = 1, .max = DLAB_LEADERLESS_QUORUM_KV_SERVERS_MAX, .low = 3,
-               .high = 12, .group = "Store",
-               .doc = "Number of servers. Each stores some of the keys and coordinates operations."),
+    DLAB_FIELD(params, nodes, .dflt = DLAB_STORE_NODES, .min = 1,
+               .max = DLAB_LEADERLESS_QUORUM_KV_SERVERS_MAX, .low = 3, .high = 12, .group = "Store",
+               .doc = "Number of servers. Each stores some of the keys and coordinates operations. The "
+                      "default grows to n, and with sloppy to twice that."),
     DLAB_GROUP(params, store, dlab_leaderless_quorum_kv_fields),
-    DLAB_GROUP(params, clients, dlab_client_fields),
+    DLAB_GROUP(params, clients, dlab_store_client_fields),
     DLAB_GROUP(params, client_driver, driver_fields, .when = "clients != 0"),
-    DLAB_GROUP(params, trial, dlab_trial_fields),
+    DLAB_GROUP(params, trial, dlab_store_trial_fields),
     DLAB_FIELD(params, sample_interval, DLAB_TIMER, .dflt = 0.1, DLAB_OFF(INFINITY), .low = 0.01, .high = 10,
                .doc = "Time between looks at all replicas, for divergent_fraction and the output table "
                       "replicas. None: never."),
     DLAB_BUG_FIELD,
-    DLAB_GROUP(params, costs, dlab_cost_fields),
+    DLAB_GROUP(params, costs, dlab_store_cost_fields),
     DLAB_FIELD(params, value_size, .unit = "byte", .min = 0, .max = 1e9, .low = 0, .high = 1e4,
                .label = "Size of a value",
                .doc = "Bytes that each value adds to a message, and to a write to disk."),
@@ -360,13 +362,23 @@ static int fit(void *params_, const dlab_demand *demand, dlab_error *err)
     if (demand->terms != NULL) {
         p->nodes = demand->terms->nodes;
         p->value_size = demand->terms->value_size;
-        if (p->client_driver.kind != DLAB_DRIVER_CASSANDRA)
-            dlab_fit_retry_timeout(demand->terms, &p->store.retry_timeout);
-        else if (!dlab_terms_has_chosen(demand->terms, "retry_timeout"))
-            p->store.retry_timeout = INFINITY; /* that driver does not resend */
-        dlab_leaderless_quorum_kv_apply_terms(&p->store, p->quorum_system.count > 0, demand->terms);
     }
     return dlab_trial_fit(&p->trial, &p->clients, p->nodes, demand, err);
+}
+
+static void set_dependent(void *params_, const dlab_pool *pool, dlab_terms terms)
+{
+    params *p = params_;
+    const int64_t needed = p->store.sloppy ? 2 * p->store.n : p->store.n; /* a stand-in for each replica */
+    if (!dlab_terms_has_chosen(&terms, "nodes") && needed > p->nodes) p->nodes = needed;
+    terms.nodes = p->nodes;
+    terms.timeout = p->clients.op_timeout;
+    terms.round_trip = dlab_network_longest_round_trip(&p->trial.network, (uint32_t)p->nodes, pool);
+    dlab_leaderless_quorum_kv_set_dependent(&p->store, p->quorum_system.count > 0, &terms);
+    if (p->client_driver.kind == DLAB_DRIVER_CASSANDRA)
+        p->store.retry_timeout = INFINITY; /* it never resends */
+    else dlab_fit_retry_timeout(&terms, &p->store.retry_timeout);
+    p->clients.read_fraction *= 1 - p->store.delete_fraction;
 }
 
 static void state_traits(const void *params_, const dlab_pool *pool, dlab_traits *traits)
@@ -374,7 +386,8 @@ static void state_traits(const void *params_, const dlab_pool *pool, dlab_traits
     const params *p = params_;
     dlab_driver_state(&p->client_driver, traits);
     traits->promises_durable = dlab_leaderless_quorum_kv_durability(p, pool);
-    dlab_leaderless_quorum_kv_traits(&p->store, p->quorum_system.count > 0, traits);
+    const dlab_leaderless_quorum_kv_params store = dlab_leaderless_quorum_kv_in_effect(&p->store);
+    dlab_leaderless_quorum_kv_traits(&store, p->quorum_system.count > 0, traits);
 }
 
 static const dlab_adapter adapter = {
@@ -385,6 +398,8 @@ static const dlab_adapter adapter = {
     .takes_reads = true,
     .fit = fit,
     .traits = state_traits,
+    .dependent = "nodes n r w replica_timeout failure_timeout heartbeat_interval retry_timeout read_fraction",
+    .set_dependent = set_dependent,
 };
 
 /* --- Theory */
@@ -442,7 +457,8 @@ const dlab_model dlab_replication_leaderless_quorum_kv = {
     .target = target,
     .small = "nodes=2 n=2 r=1 w=2 clients=2 keys=1 coordinator=client timestamps=quorum write_back=true "
              "read_repair=none replica_timeout=none hint_ttl=0 anti_entropy=none timeouts=0 operations=3 "
-             "storage=sync retry_timeout=none drop_late_replies=false",
+             "storage=sync retry_timeout=none drop_late_replies=false failure_timeout=none "
+             "processing=none fsync=0 ordering=none read_fraction=0.5 op_timeout=2",
     .recipes = recipes,
     .adapter = &adapter,
     .load = { .rates = "client_rate", .when = "client_rate" },

@@ -64,7 +64,8 @@ static const dlab_field param_fields[] = {
     DLAB_FIELD(params, clients, .dflt = 0, DLAB_OFF(0), .min = 1, .max = DLAB_CLIENTS_MAX, .low = 10,
                .high = 300, .log_scale = true,
                .doc = "Number of clients, spread over the sites. Each has at most one operation in progress. "
-                      "None: 60, or more if the rates need them, up to 10,000."),
+                      "None: 60, or more if the rates need them, up to 10,000. Without a rate, it brings a "
+                      "closed load."),
     DLAB_FIELD(params, load, .choices = DLAB_NAMES(LOADS), .label = "Kind of load",
                .doc =
                    "open: requests arrive at their rates, and wait for a free client of their site; closed: "

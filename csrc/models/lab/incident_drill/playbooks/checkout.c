@@ -136,7 +136,7 @@ static void write_topology(dlab_drill *d)
         "storage=sync, batch_while_busy=false, commit_notice=at_once, append_resend=eager, "
         "resend=on_timeout, "
         "batch=64, pipeline=8, log_capacity=4096, snapshot_every=1000, chunk_bytes=1024, "
-        "stream_snapshots=false, "
+        "stream_snapshots=false, processing=none, ordering=none, op_timeout=2, "
         "changes=(time=0.5, ask=transfer to, node=%d",
         CACHE_WAITS, INTERVAL, CONNECTIONS, SERVERS, CLIENT_DELAY, SERVER_DELAY, INTERVAL, s->leader - S1);
     for (const dlab_drill_move *m = d->moves; m < d->moves + d->move_count; m++)

@@ -125,7 +125,7 @@ static const dlab_drill_sentence sentences[] = {
 
 static const char *const setups[STORES] = {
     "replication.leader_follower_store(ack=majority, read_routing=token, keys=40, write_rate=100, "
-    "think_time=0.3, "
+    "think_time=0.3, processing=none, fsync=0, own_connections=false, retry_timeout=none, "
     "apply_time=1ms, failover_timeout=0.1, heartbeat_interval=0.02, op_timeout=0.3, duration=0.9, warmup=0, "
     "check_history=true",
     "consensus.raft(nodes=3, clients=12, client_pace=300, keys=2, read_fraction=0.6, check_quorum=false, "
@@ -133,7 +133,7 @@ static const char *const setups[STORES] = {
     "retry_timeout=0.02, cold_start=true, storage=sync, batch_while_busy=false, commit_notice=at_once, "
     "append_resend=eager, resend=on_timeout, batch=64, pipeline=8, "
     "op_timeout=0.3, log_capacity=512, snapshot_every=400, duration=0.9, warmup=0, heal_time=0, "
-    "stop_on_violation=false",
+    "processing=none, ordering=none, stop_on_violation=false",
     ("transactions.engine(isolation=ssi, transaction_count=50, concurrency=6, ops=3, keys=100000, zipf=0, "
      "max_attempts=10"),
 };

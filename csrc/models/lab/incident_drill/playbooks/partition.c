@@ -262,6 +262,7 @@ static int simulate(dlab_drill *d)
         d,
         "replication.leaderless_quorum_kv(nodes=%d, n=1, r=1, w=1, keys=%d, clients=4, client_pace=15, "
         "storage=sync, retry_timeout=none, drop_late_replies=false, "
+        "processing=none, fsync=0, ordering=none, read_fraction=0.5, "
         "op_timeout=50ms, replica_timeout=none, anti_entropy=none, hint_ttl=0, sample_interval=none, "
         "duration=%d, warmup=0, heal_time=0, check_history=false",
         NODES, KEYS, DURATION);

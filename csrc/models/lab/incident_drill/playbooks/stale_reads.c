@@ -203,7 +203,7 @@ static int simulate(dlab_drill *d)
         "name=cache, calls=db, timeout=none, model=caching.tier(ttl=%d, interval=%d); "
         "name=db, workers=2, queue=40, timeout=2, model=replication.leader_follower_store(followers=%d, "
         "read_routing=follower, delay=5ms, client_delay=30ms, fsync=5ms, failover=manual, "
-        "failover_timeout=%d, apply_time=exponential(0.9ms), "
+        "failover_timeout=%d, apply_time=exponential(0.9ms), processing=none, retry_timeout=none, "
         "op_timeout=0.5, sample_interval=%d))",
         TTL, INTERVAL, SERVERS - 1, FAILOVER, INTERVAL);
     write_fault(d);

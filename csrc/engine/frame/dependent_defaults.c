@@ -1,0 +1,70 @@
+/* See dependent_defaults.h. */
+#include "engine/frame/dependent_defaults.h"
+
+#include <string.h>
+
+#include <distlab/component.h>
+
+#include "engine/containers/text.h"
+#include "engine/frame/condition.h"
+
+typedef struct survey {
+    const dlab_call *call;
+    const dlab_adapter *adapter;
+    int32_t read_path;
+    dlab_ready ready;
+    char *settled; /* a copy of the prepared row */
+    char chosen[DLAB_FIELDS_MAX * DLAB_NAME_MAX];
+} survey;
+
+static void settle_row(survey *s, char *row)
+{
+    const dlab_call *call = s->call;
+    const dlab_layout *params = call->params;
+    dlab_error invalid = { .code = DLAB_OK };
+    if (dlab_ready_row(&s->ready, row, call->watch, &invalid)) return;
+    dlab_appender chosen = dlab_appender_of(s->chosen, sizeof s->chosen);
+    for (int k = 0; k < params->count; k++)
+        if (call->chosen[k] || !dlab_field_is_default(&params->fields[k], row))
+            dlab_append(&chosen, "%s ", params->names[k]);
+
+    const char *prepared = s->ready.row;
+    memcpy(s->settled, prepared, call->model->params_size);
+    s->adapter->set_dependent(s->settled, &s->ready.pool,
+                              (dlab_terms){ .chosen = s->chosen, .read_path = s->read_path });
+    for (int k = 0; k < params->count; k++) {
+        const dlab_field *field = &params->fields[k];
+        const size_t size = dlab_type_size(field->type);
+        if (memcmp(s->settled + field->offset, prepared + field->offset, size) == 0 ||
+            !dlab_has_word(s->adapter->dependent, field->name) || dlab_has_word(s->chosen, field->name))
+            continue;
+        memcpy(row + field->offset, s->settled + field->offset, size);
+        if (call->derived != NULL) call->derived[k] = true;
+    }
+}
+
+int dlab_dependent_defaults_settle(const dlab_call *call, int32_t read_path, dlab_error *err)
+{
+    const dlab_adapter *adapter = dlab_model_adapter(call->model);
+    if (adapter == NULL || adapter->dependent == NULL || adapter->set_dependent == NULL) return DLAB_OK;
+    dlab_model unchecked = *call->model; /* a row can be invalid until it has these defaults */
+    unchecked.check = NULL;
+    dlab_memory memory = { .budget = (size_t)1 << 30 };
+    dlab_arena arena = { .memory = &memory };
+    survey *s = dlab_arena_alloc(&arena, 1, sizeof *s, err);
+    if (s == NULL) return err->code;
+    s->call = call;
+    s->adapter = adapter;
+    s->read_path = read_path;
+    s->settled = dlab_arena_alloc(&arena, 1, unchecked.params_size, err);
+    if (s->settled != NULL)
+        (void)dlab_ready_open(&s->ready, &unchecked, call->params, &call->pool, call->catalogue, &memory,
+                              err);
+    for (size_t k = 0; k < call->row_count && err->code == DLAB_OK; k++) {
+        if (call->watch != NULL && dlab_must_stop(call->watch)) (void)dlab_fail(err, DLAB_ESTOP, "stopped");
+        else settle_row(s, (char *)call->rows + k * unchecked.params_size);
+    }
+    dlab_ready_close(&s->ready);
+    dlab_arena_free(&arena);
+    return err->code;
+}

@@ -1,0 +1,10 @@
+/* Defaults that follow from other settings; see `dependent` of dlab_adapter. */
+#ifndef DISTLAB_FRAME_DEPENDENT_DEFAULTS_H
+#define DISTLAB_FRAME_DEPENDENT_DEFAULTS_H
+#include "engine/frame/call.h"
+
+/* Write them into each valid row of a call, and mark them in call->derived. `read_path` is what a host asks
+ * for, or DLAB_READ_PATH_UNSTATED. */
+int dlab_dependent_defaults_settle(const dlab_call *call, int32_t read_path, dlab_error *err);
+
+#endif
