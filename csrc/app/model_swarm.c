@@ -9,6 +9,8 @@
 
 #include <distlab/faults.h>
 
+#include <distlab/component.h>
+
 #include "app/model_player.h"
 #include "engine/frame/condition.h"
 #include "engine/frame/guarantees.h"
@@ -270,6 +272,26 @@ static double given_seconds(const model_player *player, const char *name)
     return is_given(player, name) ? dlab_param_seconds(player->m->model, player->m->params, name) : 0;
 }
 
+/* The defaults of a store describe a usual deployment. Its mistakes show sooner with as many writes as reads
+ * and with messages that overtake each other, and it promises progress only where processing takes no time. */
+static int leave_usual_deployment(model_player *player, dlab_error *err)
+{
+    static const char *const settings[][2] = { { "processing", "none" },
+                                               { "read_fraction", "0.5" },
+                                               { "ordering", "none" } };
+    const dlab_adapter *adapter = dlab_model_adapter(player->m->model);
+    if (adapter == NULL || adapter->dependent == NULL) return DLAB_OK;
+    for (size_t k = 0; k < sizeof settings / sizeof *settings; k++) {
+        const dlab_field *field = find_parameter(player, settings[k][0]);
+        /* A store with sessions in place of clients relies on connections. */
+        if (field == NULL || is_given(player, field->name) ||
+            (k > 0 && find_parameter(player, "clients") == NULL))
+            continue;
+        if (dlab_field_set_text(field, player->base, settings[k][1], NULL, NULL, err)) return err->code;
+    }
+    return DLAB_OK;
+}
+
 static int open_player(model_player *player, dlab_error *err)
 {
     dlab_model_swarm *m = player->m;
@@ -286,6 +308,7 @@ static int open_player(model_player *player, dlab_error *err)
     if (err->code != DLAB_OK || dlab_layout_init(player->layout, model->params, err)) return err->code;
     memcpy(player->base, m->params, model->params_size);
     player->pool = m->pool;
+    if (leave_usual_deployment(player, err)) return err->code;
     for (size_t k = DLAB_SWARM_SIZES_MAX; k-- > 0;)
         if (set_size(player, player->base, m->swarm.sizes[k], err) ||
             ((k == 0 || m->swarm.sizes[k] != 0) && assess(player, player->base, &m->promised, err)))

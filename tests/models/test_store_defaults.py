@@ -8,11 +8,11 @@ import distlab as dl
 
 pytestmark = pytest.mark.tier("quick")
 
-RAFT, PRIMARY = "consensus.raft", "replication.leader_follower_store"
+RAFT, PAXOS, PRIMARY = "consensus.raft", "consensus.paxos", "replication.leader_follower_store"
 LEADERLESS = "replication.leaderless_quorum_kv"
-STORES: dict[str, dict[str, Any]] = {RAFT: {}, "consensus.paxos": {"protocol": "multi"}, LEADERLESS: {}}
+STORES = (RAFT, PAXOS, LEADERLESS)
 RATE = 2000  # writes a second: ten times as many as a disk of 5 ms has fsyncs
-SLOW_DISKS = {"nodes": 3, "fsync": "5ms"}
+SLOW_DISKS = {"fsync": "5ms"}
 WRITES = {"client_rate": RATE, "read_fraction": 0, "duration": 2, "heal_time": 0, "check_history": False}
 
 
@@ -23,13 +23,13 @@ def run_in_graph(store: str, **graph: Any) -> dl.Run:
 
 @pytest.mark.parametrize("store", STORES)
 def test_writes_share_fsyncs_alone(store: str) -> None:
-    run = dl.run(store, **STORES[store], **SLOW_DISKS, **WRITES)
+    run = dl.run(store, **SLOW_DISKS, **WRITES)
     assert run["throughput"] == pytest.approx(RATE, rel=0.08)
 
 
 @pytest.mark.parametrize("store", STORES)
 def test_writes_share_fsyncs_in_a_graph(store: str) -> None:
-    run = run_in_graph(dl.setup(store, **STORES[store], **SLOW_DISKS), arrival_rate=RATE, duration=2)
+    run = run_in_graph(dl.setup(store, **SLOW_DISKS), arrival_rate=RATE, duration=2)
     assert run["throughput"] == pytest.approx(RATE, rel=0.08)
 
 
@@ -40,7 +40,7 @@ def test_a_blocking_raft_commits_at_most_one_write_for_each_fsync() -> None:
 
 
 def test_followers_lag_only_by_the_delay() -> None:
-    run = dl.run(PRIMARY, write_rate=RATE, delay="1ms", duration=1, warmup=0.1)
+    run = dl.run(PRIMARY, write_rate=RATE, delay="1ms", processing=None, fsync=0, duration=1, warmup=0.1)
     assert run["lag_mean"] == pytest.approx(0.001, rel=0.01)
 
 
@@ -62,15 +62,45 @@ def test_a_components_own_cold_start_wins(own: bool) -> None:
     assert (run["latency_max"] > 0.9) == own
 
 
+@pytest.mark.parametrize("store", [*STORES, PRIMARY])
+def test_the_test_bed_adds_no_other_default(store: str) -> None:
+    assert not dl.run("lab.testbed", model=store, duration=0.1, warmup=0).design_defaults()
+
+
+@pytest.mark.parametrize("delay", [0.0005, 0.08])
+@pytest.mark.parametrize("store", [*STORES, PRIMARY])
+def test_equal_settings_give_equal_latencies_in_every_host(store: str, delay: float) -> None:
+    """The longer round trip exceeds the static timeouts of Raft and Paxos."""
+    length = {"duration": 4, "warmup": 1}
+    writes = {"arrival_rate": 50, **length}
+    own_load = {"write_rate": 50, "reads": 0} if store == PRIMARY else {"client_rate": 50, "read_fraction": 0}
+    alone = dl.run(store, delay=delay, heal_time=0, **own_load, **length)
+    in_graph = run_in_graph(f"{store}(delay={delay})", **writes)
+    on_bed = dl.run("lab.testbed", model=store, delay=delay, read_fraction=0, **writes)
+    for run in (alone, in_graph):
+        assert run["latency_p50"] == pytest.approx(on_bed["latency_p50"], rel=0.03)
+        assert run["success_ratio"] == 1
+
+
+@pytest.mark.may_warn("unsettled", "setting", "cut_short", "warmup")
 @pytest.mark.parametrize(
-    ("store", "derived"),
+    ("store", "settings", "expected"),
     [
-        (RAFT, set()),
-        ("consensus.paxos", {"protocol"}),
-        (LEADERLESS, {"failure_timeout", "heartbeat_interval"}),
-        (PRIMARY, {"own_connections", "retry_timeout", "retry_delay"}),
+        (RAFT, {"delay": 0.1}, {"election_timeout": 1, "retry_timeout": 0.5}),
+        (RAFT, {"delay": 0.1, "election_timeout": 0.15}, {"election_timeout": 0.15}),
+        (RAFT, {"cas_fraction": 0.5}, {"read_fraction": 0.45}),
+        (PAXOS, {"proposers": 3}, {"protocol": "single", "fsync": None}),
+        (PAXOS, {"acceptors": 3, "lease": 1}, {"protocol": "multi", "nodes": None}),
+        (PAXOS, {"phase1_quorum": 4, "phase2_quorum": 2}, {"nodes": 5}),
+        (LEADERLESS, {"n": 5}, {"nodes": 5, "r": 3, "w": 3}),
+        (LEADERLESS, {"failure_timeout": 5}, {"heartbeat_interval": 1}),
+        (PRIMARY, {"client_delay": 0.002}, {"own_connections": False}),
+        ("replication.multi_leader_store", {"clients": 9}, {"load": "closed"}),
+        ("replication.multi_leader_store", {"clients": 9, "write_rate": 100}, {"load": "open"}),
     ],
 )
-def test_the_test_bed_adds_no_other_default(store: str, derived: set[str]) -> None:
-    run = dl.run("lab.testbed", model=store, duration=0.1, warmup=0)
-    assert set(run.design_defaults()) <= derived
+def test_defaults_follow_the_chosen_settings(
+    store: str, settings: dict[str, Any], expected: dict[str, Any]
+) -> None:
+    params = dl.run(store, **settings, duration=0.2, warmup=0, heal_time=0).params
+    assert {name: params[name] for name in expected} == pytest.approx(expected)

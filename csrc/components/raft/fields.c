@@ -102,13 +102,14 @@ const dlab_field dlab_raft_fields[] = {
                .doc = "Number of entries that a log can hold, rounded up to a power of two. A leader "
                       "refuses commands when it has used half of the space beyond snapshot_every. The rest "
                       "is for the empty entries of later leaders; if they fill it, the cluster stays stuck. "
-                      "None: enough for every client, which is 24,576 more than snapshot_every, or 4096 "
-                      "without clients."),
-    DLAB_FIELD(
-        dlab_raft_params, snapshot_every, DLAB_OFF(0), .min = 1, .max = DLAB_RAFT_LOG_MAX, .low = 100,
-        .high = 10000, .log_scale = true, .label = "Entries between snapshots",
-        .doc = "Number of applied entries after which a server takes a snapshot. None: 8192, or more for "
-               "many keys or a high load over long delays, but at most a quarter of a given log_capacity."),
+                      "None: enough for every client, which is 24,576 more than snapshot_every, or less in a "
+                      "run that writes few entries."),
+    DLAB_FIELD(dlab_raft_params, snapshot_every, DLAB_OFF(0), .min = 1, .max = DLAB_RAFT_LOG_MAX, .low = 100,
+               .high = 10000, .log_scale = true, .label = "Entries between snapshots",
+               .doc =
+                   "Number of applied entries after which a server takes a snapshot. None: 8192, or more for "
+                   "many keys or a high load over long delays, or less if the run writes far fewer, but at "
+                   "most a quarter of a given log_capacity."),
     DLAB_FIELD(dlab_raft_params, chunk_bytes, .unit = "byte", .dflt = DLAB_RAFT_CHUNK_MAX, .min = 16,
                .max = DLAB_RAFT_CHUNK_MAX, .low = 64, .high = 4096, .log_scale = true,
                .label = "Snapshot chunk size",

@@ -29,16 +29,42 @@ static int64_t entries_per_append(int64_t pipeline)
     return (int64_t)fmin(fmax(BUSY_BATCH, ceil(DLAB_CLIENTS_MAX / (double)pipeline)), DLAB_RAFT_BATCH_MAX);
 }
 
+enum { INTERVAL_MIN = 1 << 13 }; /* entries between two snapshots */
+
+static double entry_rate(const dlab_raft_params *params, const dlab_raft_surroundings *surroundings)
+{
+    const double logged_reads = params->read_mode == DLAB_RAFT_READ_LOG_MODE ? surroundings->read_rate : 0;
+    return surroundings->write_rate + logged_reads;
+}
+
+/* Clearing a large log would dominate a run that writes few entries. Such a run gets limits that it does not
+ * reach either. Only elections write to the log of an idle cluster. */
+static void shorten_unused_log(dlab_raft_params *params, const dlab_raft_surroundings *surroundings)
+{
+    enum { IDLE_INTERVAL = 1024, SHORT_INTERVAL = 2048, MARGIN = 2 };
+    if (surroundings->read_rate + surroundings->write_rate == 0) {
+        params->snapshot_every = IDLE_INTERVAL;
+        params->log_capacity = 4 * IDLE_INTERVAL;
+        return;
+    }
+    if (params->initial_logs.divergence > 0 || params->initial_logs.rival_entries > 0) return;
+    const double entries = MARGIN * entry_rate(params, surroundings) * surroundings->duration;
+    for (int64_t interval = SHORT_INTERVAL; interval < INTERVAL_MIN; interval *= 2) {
+        if (!(entries < (double)interval)) continue;
+        params->snapshot_every = interval;
+        params->log_capacity = 2 * interval;
+        return;
+    }
+}
+
 /* A follower must be able to receive a snapshot before the next one replaces it. So the entries between two
  * snapshots should take twice as many bytes as all keys, and should be as many as the load adds during many
  * round trips. */
 static int64_t entries_between_snapshots(const dlab_raft_params *params,
                                          const dlab_raft_surroundings *surroundings)
 {
-    enum { INTERVAL_MIN = 1 << 13, ROUND_TRIPS = 16 };
-    const double logged_reads = params->read_mode == DLAB_RAFT_READ_LOG_MODE ? surroundings->read_rate : 0;
-    const double during_transfer =
-        (surroundings->write_rate + logged_reads) * ROUND_TRIPS * surroundings->round_trip;
+    enum { ROUND_TRIPS = 16 };
+    const double during_transfer = entry_rate(params, surroundings) * ROUND_TRIPS * surroundings->round_trip;
     const double wanted = fmax(INTERVAL_MIN, fmax(2 * (double)surroundings->keys, during_transfer));
     const int64_t most =
         params->log_capacity > 0 ? params->log_capacity / 4 : DLAB_RAFT_LOG_MAX - SPARE_ENTRIES;
@@ -53,13 +79,7 @@ void dlab_raft_derive(dlab_raft_params *params, const dlab_raft_surroundings *su
     if (params->batch == 0) params->batch = entries_per_append(params->pipeline);
     if (params->pipeline_bytes == 0) params->pipeline_bytes = bytes_in_flight(surroundings);
 
-    /* Only elections write to the log of an idle cluster, and clearing a large one would dominate its run. */
-    enum { IDLE_INTERVAL = 1024 };
-    const bool is_idle = surroundings->read_rate + surroundings->write_rate == 0;
-    if (is_idle && params->snapshot_every == 0 && params->log_capacity == 0) {
-        params->snapshot_every = IDLE_INTERVAL;
-        params->log_capacity = 4 * IDLE_INTERVAL;
-    }
+    if (params->snapshot_every == 0 && params->log_capacity == 0) shorten_unused_log(params, surroundings);
     if (params->snapshot_every == 0) params->snapshot_every = entries_between_snapshots(params, surroundings);
     if (params->log_capacity == 0)
         params->log_capacity =

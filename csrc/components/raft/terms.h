@@ -11,6 +11,7 @@ typedef struct dlab_raft_surroundings {
     bool followers_take_writes; /* and answer them when they have applied them */
     int64_t keys;
     double read_rate, write_rate; /* 1/s; estimates */
+    double duration;              /* s at these rates; INFINITY: unknown */
     double round_trip;            /* s; the longest */
 } dlab_raft_surroundings;
 

@@ -42,6 +42,7 @@
       "agreement", DUEL "reps=1000")                                                                         \
     X(FORGET_NEXT_PROMISE, "forget_next_promise",                                                            \
       "An acceptor that accepts a value does not keep the promise of the next ballot.", "linearizable",      \
+      "processing=none fsync=none ordering=none read_fraction=0.5 "                                          \
       "protocol=cas one_round_trip=true keys=1 client_pace=500 duration=1 heal_time=0 reps=20")
 
 DLAB_DEFINE_BUGS(BUGS);

@@ -21,6 +21,7 @@
 #include "components/raft/search.h"
 #include "components/raft/series.h"
 #include "components/raft/terms.h"
+#include "engine/frame/load_changes.h"
 #include "engine/protocol/resending.h"
 #include "engine/protocol/trial_rules.h"
 #include "engine/protocol/trial_series.h"
@@ -123,11 +124,14 @@ static dlab_raft_surroundings surroundings_of(const params *p, const dlab_ctx *c
                                             .has_disk = dlab_takes_time(&p->disks.fsync),
                                             .followers_take_writes = p->endpoint != DLAB_RAFT_ENDPOINT_LEADER,
                                             .keys = clients->keys,
+                                            .duration = INFINITY,
                                             .read_rate = rate * clients->read_fraction,
                                             .write_rate = rate * (1 - clients->read_fraction) };
     if (ctx == NULL) return surroundings;
     surroundings.round_trip =
         dlab_network_longest_round_trip(&p->trial.network, (uint32_t)(p->nodes + p->outsiders), ctx->pool);
+    const double seconds = p->trial.duration + p->trial.heal_time;
+    surroundings.duration = seconds * dlab_load_growth_of(p->trial.faults, ctx->pool, seconds).peak;
     if (ctx->port != NULL) {
         surroundings.read_rate = ctx->port->demand.read_rate;
         surroundings.write_rate = ctx->port->demand.write_rate;
@@ -276,7 +280,7 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     if (!p->cold_start && (p->raft.initial_logs.divergence > 0 || p->raft.initial_logs.rival_entries > 0))
         return dlab_fail(err, DLAB_EINVAL,
                          "divergence and rival_entries describe a cluster without a leader: set cold_start");
-    const dlab_raft_params protocol = protocol_of(p, NULL); /* a run only enlarges the log */
+    const dlab_raft_params protocol = protocol_of(p, NULL);
     if (dlab_retrying_clients_check(&p->clients, err) || dlab_raft_params_check(&protocol, p->nodes, err))
         return err->code;
     if (dlab_raft_driver_check(&p->driver, servers, pool, err)) return err->code;

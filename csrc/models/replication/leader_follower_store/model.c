@@ -323,6 +323,7 @@ static uint32_t servers_of(const params *p)
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     params placed = *(const params *)params_;
+    if (placed.own_connections) placed.client_delay = placed.delay;
     const dlab_network network = trial_params_of(&placed).network;
     if (dlab_leader_follower_store_fill_groups(&placed.driver.applications, &network, servers_of(&placed),
                                                ctx))

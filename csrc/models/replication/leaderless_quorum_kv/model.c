@@ -29,7 +29,9 @@
 #include "models/replication/leaderless_quorum_kv/monitor.h"
 #include "models/replication/leaderless_quorum_kv/params.h"
 
-#define TAIL "delay=lognormal(median=1ms,p99=50ms) keys=1 client_pace=5000 duration=2 heal_time=0 reps=20 "
+#define TAIL                                         \
+    "nodes=6 processing=none fsync=0 ordering=none " \
+    "delay=lognormal(median=1ms,p99=50ms) keys=1 client_pace=5000 duration=2 heal_time=0 reps=20 "
 #define BUGS(X)                                                                                             \
     X(NONE, "none", "The protocol as it should be.", NULL, NULL)                                            \
     X(NO_WRITE_BACK, "no_write_back", "A read replies before the value it found is on w replicas.",         \
