@@ -64,6 +64,7 @@ PROBLEMS = {
         "cost": "10 * n + r + 2 * w + 3 * read_from_all + 2 * write_to_all",
         "goals": ["stale_fraction < 1%", "latency_p99 < 50ms"],
         "delay": "lognormal(median=2ms, sigma=1)", "duration": 2,
+        "nodes": 6, "read_fraction": 0.5, "ordering": "none", "processing": None, "fsync": 0,
     },
 }  # fmt: skip
 

@@ -76,7 +76,8 @@ def loaded_run(seed):
     It has no heal_time, whose messages take time but are not counted in `messages`.
     """
     start = time.process_time()
-    result = dl.run("consensus.raft", clients=16, client_pace=5000, duration=15, heal_time=0, seed=seed)
+    load = {"clients": 16, "client_pace": 5000, "read_fraction": 0.5, "duration": 15, "heal_time": 0}
+    result = dl.run("consensus.raft", nodes=5, processing=None, ordering="none", **load, seed=seed)
     return result.messages / (time.process_time() - start)
 
 
@@ -98,6 +99,7 @@ def against_happysim(peer):
     def ours():
         options = {"election_timeout": timeout, "election_spread": timeout, "heartbeat_interval": heartbeat}
         options |= {"nodes": 5, "clients": 0, "delay": dl.exponential(delay), "loss": loss, "heal_time": 0}
+        options |= {"processing": None, "ordering": "none"}
         start = time.perf_counter()
         result = dl.run("consensus.raft", duration=simulated, warmup=0, seed=next(seeds), **options)
         seconds = time.perf_counter() - start

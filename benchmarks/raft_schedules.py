@@ -10,7 +10,7 @@ import random
 import re
 
 #: Defaults for all schedules: short runs without a warm-up.
-COMMON = {"duration": 1.5, "warmup": 0.0}
+COMMON = {"duration": 1.5, "warmup": 0.0, "processing": None, "ordering": "none", "op_timeout": 2.0}
 
 
 def _corners(pick):

@@ -18,6 +18,9 @@ from real.sql_database import query
 WRITERS = 60  # connections, which take turns; more than can wait at once
 CALM = 0.5  # seconds at the start of each round
 
+# Clients run beside the primary, and its disk and processor take next to no time.
+LOCAL: dict[str, Any] = {"client_delay": "0.5ms", "fsync": 0, "processing": None}
+
 
 @dataclass(frozen=True)
 class Outages:
@@ -36,6 +39,7 @@ class Outages:
             "write_rate": self.write_rate,
             "reads": 0,
             "apply_time": "exponential(0.9ms)",
+            **LOCAL,
             "op_timeout": 60,
             "warmup": 0,
             "duration": self.rounds * self.period,

@@ -29,7 +29,7 @@ FAULTS = """faults fault_scope slow slow_nodes slow_rate error_probability error
     roll_interval incident_start incident_duration incident_severity scrape_jitter scrape_loss reset_rate"""
 # This includes the servers behind a proxy or a client library.
 HARDWARE = """servers replicas rtt workers queue service probe_queued capacity delay
-    client_delay replica_delay links fsync apply_time"""
+    client_delay replica_delay links fsync processing apply_time"""
 ALLOWED = set(f"{RUN} {LOAD} {FAULTS} {HARDWARE}".split())
 
 # What the user's application decides, because the product has no default for it. An experiment sets these

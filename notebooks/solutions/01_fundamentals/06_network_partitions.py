@@ -4,7 +4,7 @@ from distlab.lesson import walk
 
 STORE = "replication.leader_follower_store"
 THREE = dict(followers=2, applications=2, beside_servers=True, heartbeat_interval=0.4, failover_timeout=1.2)
-STAGE = dict(write_rate=1.5, reads=0, delay=0.12, client_delay=0.04, apply_time=0, op_timeout=0.4)
+STAGE = dict(write_rate=1.5, reads=0, delay=0.12, client_delay=0.04, op_timeout=0.4, retry_timeout=None)
 SCENE = THREE | STAGE | dict(warmup=0, duration=7, seed=6)
 script, votes, both = splits.values()
 

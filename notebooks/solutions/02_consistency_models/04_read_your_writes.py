@@ -88,6 +88,7 @@ def check_old_pages_formula():
 def check_tokens_survive_a_failover():
     crash = dict(faults=dl.faults(dl.fault("crash", node=0, at=10)), ack="majority", slow_follower=20)
     crash |= dict(failover_timeout=0.5, heartbeat_interval=0.1, think_time=1, read_routing="token")
+    crash |= dict(retry_timeout=None)
     runs = dl.sweep(STORE, **crash, write_rate=20, apply_time="exponential(33.33ms)", reps=5, seed=2)
     check("old pages if servers keep honouring the old tokens", 0, runs, column="violations")
 

@@ -44,6 +44,7 @@ def claim_writes():
 
 def check_ceiling():
     busy = dict(keys=1, reads=2, write_rate=100, read_rate=0, think_time="1s", read_gap="1ms", op_timeout=2)
+    busy |= dict(client_delay="0.5ms")
     apart = dl.sweep(STORE, **busy, delay="50ms", slow_follower=4, duration=20, reps=10, seed=1)
     check("the ceiling, if the servers always differ", 1 / 3, apart, column="monotonic_reads")
 

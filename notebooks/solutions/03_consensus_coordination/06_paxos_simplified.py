@@ -19,9 +19,8 @@ halfway = dict(
     warmup=0,
     stop_on_violation=False,
 )
-steady = dict(
-    protocol="multi", proposers=1, acceptors=3, delay="10ms", clients=1, read_fraction=0, heal_time=0
-)
+steady = dict(protocol="multi", proposers=1, acceptors=3, delay="10ms", processing=None, fsync=None)
+steady |= dict(clients=1, read_fraction=0, heal_time=0)
 
 
 def many(reps=200, **settings):

@@ -3,7 +3,7 @@
 import numpy as np
 
 PAIR = dict(followers=1, ack="any", delay="300ms", client_delay="50ms", reads=0, warmup=0)
-IMPATIENT = dict(PAIR, op_timeout=1, write_rate=0.5, seed=26)
+IMPATIENT = dict(PAIR, op_timeout=1, retry_timeout=None, write_rate=0.5, seed=26)
 OUTAGE = "kind=isolate, node=1, at=0.5s, lasts=1.4s"
 
 
@@ -18,7 +18,8 @@ def claim_quiet_day():
     waiting, at_once = (quiet.sel(ack=ack).mean("write_latency_mean") for ack in standby["ack"])
     assert np.allclose(waiting - at_once, 2 * delays, atol=0.001)
     short = dict(followers=1, failover="manual", failover_timeout=1.1, reads=0, warmup=0, duration=4)
-    runs = dl.sweep(STORE, **short, **fire(1), write_rate=40, delay=[0.05, 0.1], reps=400, seed=3)
+    near = dict(client_delay="0.5ms")
+    runs = dl.sweep(STORE, **short, **fire(1), **near, write_rate=40, delay=[0.05, 0.1], reps=400, seed=3)
     assert np.allclose(runs.mean("lost"), [2, 4], rtol=0.1)
 
 
@@ -54,6 +55,7 @@ def claim_timed_out():
 def claim_slow_follower():
     """A slow follower costs little, unless the leader has to wait for all of them."""
     four = dict(ack="any", followers=4, delay="exponential(5ms)", write_rate=50, reads=0, reps=5, seed=2)
+    four |= dict(client_delay="0.5ms")
     usual, slow = (
         dl.sweep(STORE, **four, ack_count=[1, 2, 3, 4], slow_follower=factor).mean("write_latency_mean")
         for factor in (1, 10)

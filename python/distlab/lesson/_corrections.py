@@ -45,7 +45,12 @@ def former_defaults(model: str, settings: str, further: str = "") -> str:
     )
 
 
-FORMER_REPLAY = former_defaults("replication.leader_follower_store", 'apply_time="exponential(0.9ms)"')
+FORMER_FOLLOWERS = former_defaults(
+    "replication.leader_follower_store",
+    'apply_time="exponential(0.9ms)", processing=None, fsync=0, own_connections=False, retry_timeout=None,'
+    " op_timeout=2",
+    "likewise the preset `postgresql_standby`, but nothing on the test bed",
+)
 
 # For each lesson: the first edition that has a correction, and what earlier editions get wrong.
 CORRECTIONS: Mapping[str, Mapping[int, str]] = {
@@ -53,6 +58,7 @@ CORRECTIONS: Mapping[str, Mapping[int, str]] = {
     "L01.01": {
         3: former_defaults("links.rpc_ambiguity", "request_loss=0.01, reply_loss=0.01, crash_before=0.001")
     },
+    "L01.06": {3: FORMER_FOLLOWERS},
     "L01.07": {3: former_defaults("replication.multi_leader_store", 'load="closed"')},
     "L01.08": {3: FORMER_CLIENT_RATE},
     "L02.01": {
@@ -62,19 +68,25 @@ CORRECTIONS: Mapping[str, Mapping[int, str]] = {
     },
     "L02.02": {3: FORMER_LEADERLESS + " " + FORMER_CLIENT_RATE},
     "L02.03": {3: FOLLOWED},
+    "L02.04": {3: FORMER_FOLLOWERS},
+    "L02.05": {3: FORMER_FOLLOWERS},
     "L02.06": {3: FORMER_LEADERLESS + " " + FORMER_CLIENT_RATE + " " + FOLLOWED},
     "L02.07": {3: former_defaults("transactions.engine", "max_attempts=10")},
-    "L02.10": {3: FORMER_REPLAY},
+    "L02.08": {3: FORMER_FOLLOWERS},
+    "L02.09": {3: FORMER_FOLLOWERS},
+    "L02.10": {3: FORMER_FOLLOWERS},
     "L03.02": {3: FORMER_RAFT + " " + FORMER_CLIENT_RATE},
     "L03.03": {3: FORMER_RAFT + " " + FORMER_CLIENT_RATE},
     "L03.04": {3: FORMER_LEADERLESS + " " + FORMER_CLIENT_RATE},
     "L03.05": {3: FORMER_RAFT + " " + FORMER_CLIENT_RATE},
     "L03.06": {3: FORMER_CLIENT_RATE},
     "L04.01": {
-        3: FORMER_LEADERLESS + " " + FORMER_REPLAY + " " + FORMER_CLIENT_RATE
+        3: FORMER_LEADERLESS + " " + FORMER_FOLLOWERS + " " + FORMER_CLIENT_RATE
         + " A majority also no longer waits for the leader's disk, which moves one"
         " figure slightly, so the plot may not judge your guess. The answer is the same."
     },
+    "L04.02": {3: FORMER_FOLLOWERS},
+    "L04.03": {3: FORMER_FOLLOWERS},
     "L04.04": {3: FORMER_LEADERLESS + " " + FORMER_CLIENT_RATE},
     "L04.10": {3: FORMER_CLIENT_RATE},
     "L05.02": {3: former_defaults("messaging.queue", "prefetch=10, max_deliveries=5")},
@@ -112,24 +124,27 @@ CORRECTIONS: Mapping[str, Mapping[int, str]] = {
     "L09.04": {3: former_defaults("queueing.fanout_latency", "", "`hedge_budget=0.05` in calls that hedge")},
     "L10.01": {3: former_defaults("links.partition_probe", "probe_loss=0.01")},
     "L10.03": {3: FORMER_RAFT + " " + FORMER_CLIENT_RATE},
+    "L10.02": {3: FORMER_RAFT},
+    "L10.06": {3: FORMER_FOLLOWERS},
     "L10.08": {3: FORMER_CLIENT_RATE},
     "L10.09": {3: FORMER_RAFT + " " + FORMER_CLIENT_RATE},
     "L10.10": {
         3: former_defaults("services.graph", 'timeout="1s", max_attempts=3, queue=128')
         + " Give `messaging.partitioned_log` `max_deliveries=5`. "
-        + FORMER_REPLAY + " " + FORMER_CLIENT_RATE
+        + FORMER_FOLLOWERS + " " + FORMER_CLIENT_RATE
     },
     "L11.05": {3: former_defaults("transactions.engine", "max_attempts=10")},
-    "L12.10": {3: FORMER_LEADERLESS + " " + FORMER_REPLAY},
+    "L12.08": {3: FORMER_FOLLOWERS},
+    "L12.10": {3: FORMER_LEADERLESS + " " + FORMER_FOLLOWERS},
     "L13.06": {3: former_defaults("queueing.fanout_latency", "", "`hedge_budget=0.05` in calls that hedge")},
     "L15.01": {3: former_defaults("messaging.queue", "visibility_timeout=30")},
     "L15.02": {3: former_defaults("messaging.partitioned_log", 'assignor="cooperative_sticky"')},
     "L15.04": {3: former_defaults("messaging.event_store", "retries=3")},
     "L15.05": {3: former_defaults("messaging.event_store", "retries=3")},
     "L15.10": {3: former_defaults("transactions.saga", "", "`retries=3` in calls with a `timeout`")},
-    "L16.01": {3: FORMER_LEADERLESS + " " + FORMER_REPLAY + " " + FORMER_CLIENT_RATE},
+    "L16.01": {3: FORMER_LEADERLESS + " " + FORMER_FOLLOWERS + " " + FORMER_CLIENT_RATE},
     "L16.02": {3: FORMER_CLIENT_RATE},
-    "L16.03": {3: FORMER_RAFT + " " + FORMER_CLIENT_RATE},
+    "L16.03": {3: FORMER_RAFT + " " + FORMER_FOLLOWERS + " " + FORMER_CLIENT_RATE},
     "L16.04": {
         3: "Raft now writes in the background and in batches, as on the test bed. So figures differ slightly"
         " from the text, and the plot may not judge your guess. The answer is the same."

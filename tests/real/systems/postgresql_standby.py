@@ -20,7 +20,7 @@ from real.lab import HOST, Lab, wait_for
 from real.postgres_server import USER, Postgres, version
 from real.relay import Relay
 from real.sql_database import query
-from real.sql_outages import Outages
+from real.sql_outages import LOCAL, Outages
 
 CUTTING, CALM = 40, 20  # seconds; the calm comes last, when the servers of other settings have started
 WRITE_SIZE = 64 + 64 + 40  # the WAL records of an insert: heap, index and commit
@@ -37,6 +37,8 @@ def preset(delay: float, write_rate: float, think_time: float, slow: float = 1, 
         think_time=think_time,
         read_routing="follower",
         apply_time="0.1ms",
+        op_timeout=2,
+        **LOCAL,
     )
 
 

@@ -455,8 +455,8 @@ const dlab_model dlab_replication_leader_follower_store = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "replication.leader_follower_store",
-    .headline =
-        "x=write_rate:500:1000 y=lag_p99 by=apply_workers:1|2 apply_time=exponential(0.9ms) reads=0 reps=6",
+    .headline = "x=write_rate:500:1000 y=lag_p99 by=apply_workers:1|2 apply_time=exponential(0.9ms) "
+                "processing=None fsync=0 reads=0 reps=6",
     .failures = "violations lost two_leaders 1-success_ratio unavailability read_your_writes monotonic_reads",
     .essentials = "followers ack read_routing write_rate apply_time crash_rate",
     .conditions = dlab_leader_follower_store_conditions,

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 
 from distlab._engine.run import run
 from distlab._inputs.network import fault, faults
+from distlab._inputs.presets import preset
 from distlab._inputs.table import table
 from distlab.lesson._activities import walk
 from distlab.lesson._finding import Finding, Goal
@@ -15,7 +16,7 @@ if TYPE_CHECKING:
     from distlab._outputs.run import Run
 from distlab._stage.walk import Walk
 
-GRAPH, STORE = "services.graph", "replication.leader_follower_store"
+GRAPH = "services.graph"
 CALLS = {
     "charts": [
         {
@@ -93,7 +94,7 @@ def incident(day: str, remedy: str = "none") -> Run:
         limit = {"bulkhead": "fixed", "bulkhead_limit": 4} if remedy == "cascade" else {}
         return run(GRAPH, **shop(1 if remedy == "storm" else 3, **limit), seed=1)
     cut = store(0) | {"applications": 2, "beside_servers": True} if day == "tuesday" else store(2)
-    return run(STORE, apply_time="exponential(0.9ms)", **cut | FOR_A_STORE.get(remedy, {}), seed=1)
+    return run(preset("slow_replay"), **cut | FOR_A_STORE.get(remedy, {}), seed=1)
 
 
 @cache

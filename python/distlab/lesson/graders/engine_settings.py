@@ -52,7 +52,8 @@ def postgresql(commit: str, standbys: str) -> Preset:
     """PostgreSQL with these values of synchronous_commit and synchronous_standby_names."""
     waits = commit not in ("off", "local")
     settings = {"synchronous_commit": commit, "synchronous_standby_names": standbys if waits else ""}
-    return preset("postgresql_standby", settings=settings, followers=2)
+    clients = {"client_delay": "0.5ms", "op_timeout": 2, "retry_timeout": None}
+    return preset("postgresql_standby", settings=settings, followers=2, **clients)
 
 
 def fire(at: float) -> str:

@@ -61,6 +61,8 @@ def log() -> list[tuple[Read, tuple[Write, ...]]]:
         write_rate=6,
         read_rate=20,
         delay="80ms",
+        client_delay="0.5ms",
+        retry_timeout=None,
         apply_time="exponential(110ms)",
         think_time="exponential(150ms)",
         replay_lock=3,

@@ -7,6 +7,7 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 from distlab._engine.run import run
+from distlab._inputs.presets import preset
 from distlab.lesson._finding import Finding, Goal
 from distlab.lesson.graders.seeds import varied
 
@@ -65,10 +66,7 @@ def cases_of(seed: int) -> tuple[Case, Case]:
 def _endless_transaction() -> Case:
     """A follower whose worker has spent the whole last minute on one transaction, so that it is busy."""
     load = {"followers": 1, "write_rate": 2, "reads": 0, "long_txn": 200, "sample_interval": INTERVAL}
-    replay = "exponential(0.9ms)"
-    result = run(
-        "replication.leader_follower_store", **load, apply_time=replay, duration=100, keep="lag", seed=1
-    )
+    result = run(preset("slow_replay"), **load, duration=100, keep="lag", seed=1)
     rows = result.table("lag")[2:9]
     positions = [int(rows[-1][name]) for name in ("written", "received", "flushed", "applied")]
     gaps = {stage: positions[k] - positions[k + 1] for k, stage in enumerate(STAGES)}

@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 from distlab._engine.run import run
+from distlab._inputs.presets import preset
 from distlab.lesson._finding import Finding, Goal
 
 
 def grader(ack: str, reads: str) -> Finding:
     """Run the partition of the story with these settings."""
     metrics = run(
-        "replication.leader_follower_store",
-        apply_time="exponential(0.9ms)",
+        preset("slow_replay"),
         ack=ack,
         read_routing=reads,
         fencing="off",

@@ -27,6 +27,7 @@ from real.systems.cassandra.scenario import NODES, TIMEOUT, Network, Stream
 from real.systems.cassandra.steady import PROCESSING
 
 STORE = "replication.leaderless_quorum_kv"
+MACHINES = {"delay": "20ms", "fsync": 0, "processing": None}
 OLD = "The first prediction is that of distlab 0.4.0."
 KEYS = 20
 LOPSIDED = Network((40, 100, 20), 15)  # no other node reads from node 0
@@ -114,7 +115,7 @@ def measure_hints(lab: Lab, fault: str) -> Values:
 def hints_preset(fault: str) -> dl.Preset:
     load = {"keys": 200, "client_pace": 10, "read_fraction": 0, "write_until": LEAD + LASTS - 4}
     faults = fault_plan(fault, FAILING, LEAD, LASTS)
-    return store(Stream("QUORUM"), **load, delay="20ms", faults=faults, duration=LEAD + LASTS + AFTER)
+    return store(Stream("QUORUM"), **load, **MACHINES, faults=faults, duration=LEAD + LASTS + AFTER)
 
 
 def predict_hints(fault: str) -> Values:
@@ -164,7 +165,7 @@ def measure_kill(lab: Lab) -> Values:
 def kill_preset() -> dl.Preset:
     load = {"keys": 5000, "client_pace": WRITE_RATE, "read_fraction": 0, "write_until": LEAD - 0.2}
     faults = fault_plan("kill", FAILING, LEAD, 5)
-    return store(Stream("ALL"), **load, delay="20ms", faults=faults, duration=2 * LEAD, check_history=False)
+    return store(Stream("ALL"), **load, **MACHINES, faults=faults, duration=2 * LEAD, check_history=False)
 
 
 KILL = Experiment(

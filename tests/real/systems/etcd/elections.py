@@ -37,7 +37,8 @@ def repeated(
 
 
 def failover_preset(fault: str, **settings: Any) -> dl.Preset:
-    etcd = dl.preset("etcd", settings=settings, clients=1, client_pace=1, duration=40, cold_start=True)
+    load = {"clients": 1, "client_pace": 1, "read_fraction": 0.5}
+    etcd = dl.preset("etcd", settings=settings, **load, processing=None, duration=40, cold_start=True)
     if fault == "kill":
         return etcd | {"leader_crash": FAULT_AT, "stop_at_leader": True}
     return etcd | {"faults": dl.faults(dl.fault(fault, node="leader", at=FAULT_AT)), "heal_time": 0}
@@ -91,7 +92,7 @@ def failover(timeout: int, members: int = 3, fault: str = "kill", heartbeat: int
 def rejoin_preset(away: float, **settings: Any) -> dl.Preset:
     cut = dl.faults(dl.fault("isolate", node="follower", at=6, lasts=away))
     run = {"cold_start": True, "warmup": 5, "duration": 14, "heal_time": 0}
-    return dl.preset("etcd", settings=settings, clients=0, faults=cut, **run)
+    return dl.preset("etcd", settings=settings, clients=0, processing=None, faults=cut, **run)
 
 
 def predict_rejoin(**setting: Any) -> Values:

@@ -26,7 +26,7 @@ def think() -> None:
 
 def latency_preset(operation: str, delay: float, clients: int, **settings: Any) -> dl.Preset:
     load = {"clients": clients, "client_pace": clients / THINK, "read_fraction": int(operation == "read")}
-    rig = {"delay": delay, "client_delay": 0, "fsync": 0}
+    rig = {"delay": delay, "client_delay": 0, "fsync": 0, "processing": None}
     run = {"cold_start": True, "warmup": 10, "duration": 30, "heal_time": 0}
     return dl.preset("etcd", settings=settings, **load, **rig, **run)
 
@@ -62,6 +62,8 @@ def reads_preset(**settings: Any) -> dl.Preset:
         clients=CLIENTS,
         client_pace=CLIENTS / THINK,
         keys=len(KEYS),
+        read_fraction=0.5,
+        processing=None,
         faults=dl.faults(dl.fault("isolate", node="leader", at=6, lasts=4)),
         cold_start=True,
         warmup=5,

@@ -25,7 +25,7 @@ PATHS = {"read": "kv/range", "write": "kv/put"}
 def loaded(operation: str, seconds: float, plan: Sequence[dict], settings: dict[str, Any]) -> dl.Preset:
     load = {"clients": CLIENTS, "client_pace": CLIENTS / THINK, "read_fraction": int(operation == "read")}
     run = {"warmup": WARMUP, "duration": WARMUP + seconds, "heal_time": 0, "check_history": False}
-    run |= {"cold_start": True}
+    run |= {"cold_start": True, "processing": None}
     return dl.preset("etcd", settings=settings, faults=dl.faults(*plan), fsync=0, **load, **run)
 
 

@@ -83,6 +83,7 @@ def setup(settings: Settings) -> tuple[dl.Preset, dict[str, Any]]:
     parameters = {name: settings[name] for name in SAME_IN_THE_MODEL}
     parameters["driver"] = "ideal"  # the witness's clients know of any crash at once, also of a power cut
     parameters["cold_start"] = True
+    parameters["processing"] = None  # the library runs in virtual time
     network = {"delay": f"lognormal(mean={settings['delay']}, scv=0.1)", "client_delay": 0}
     return dl.preset("etcd", settings=flags), parameters | network | {"heal_time": 0, "check_history": False}
 
