@@ -51,6 +51,7 @@ STORIES: dict[str, Story] = {
             "chunk_bytes": 1024,
             "stream_snapshots": False,
             "election_timeout": 0.15,
+            "heartbeat_interval": 0.05,
             "retry_timeout": 0.3,
             "reads_anywhere": False,
             "nodes": 5,

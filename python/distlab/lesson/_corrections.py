@@ -130,7 +130,7 @@ CORRECTIONS: Mapping[str, Mapping[int, str]] = {
     "L10.09": {3: FORMER_RAFT + " " + FORMER_CLIENT_RATE},
     "L10.10": {
         3: former_defaults("services.graph", 'timeout="1s", max_attempts=3, queue=128')
-        + " Give `messaging.partitioned_log` `max_deliveries=5`. "
+        + " Give `messaging.partitioned_log` `max_deliveries=5`, and `consensus.raft` `nodes=5`. "
         + FORMER_FOLLOWERS + " " + FORMER_CLIENT_RATE
     },
     "L11.05": {3: former_defaults("transactions.engine", "max_attempts=10")},
