@@ -166,6 +166,7 @@ def test_what_is_refused():
 
 
 @pytest.mark.parametrize("storage", ["async", "sync"])
+@pytest.mark.former_defaults
 def test_a_timer_fires_when_its_line_said_it_is_due(storage):
     run = dl.run("consensus.raft", seed=3, duration=2, storage=storage, trace=True)
     due, fired, late = {}, 0, 0

@@ -163,6 +163,7 @@ def test_two_of_three_nodes_that_are_up_nine_tenths_of_the_time() -> None:
 
 
 @pytest.mark.parametrize(("r", "w"), [(1, 1), (1, 2), (2, 2)])
+@pytest.mark.former_defaults
 def test_a_partial_quorum(r: int, w: int) -> None:
     """One client reads and writes one key without pause. A read that follows its write has t = 0. Each read
     in between gives the write a round trip more, which leaves a quarter of the chance that it is missed.

@@ -12,6 +12,7 @@ SITES, REGIONS = "replication.multi_leader_store", "replication.multi_region"
 pytestmark = pytest.mark.may_warn("unsettled", "warmup")
 
 
+@pytest.mark.former_defaults
 def test_a_leader_ships_all_that_a_round_trip_holds() -> None:
     """By Little's law, 20,000 writes are unconfirmed. Each is acknowledged after one round trip."""
     load = {"write_rate": 20_000, "reads": 0, "delay": 0.5, "apply_time": 0, "followers": 1, "ack": "all"}
@@ -33,6 +34,7 @@ def test_every_read_with_a_token_waits_for_its_follower() -> None:
     assert run.read_latency_p90 == pytest.approx(1, rel=0.01)
 
 
+@pytest.mark.former_defaults
 def test_all_reads_that_waited_for_a_lock_are_answered() -> None:
     """When the lock ends, 11,000 reads are ready at once: more than one step of a server answers."""
     load = {"write_rate": 15_000, "followers": 1, "apply_time": 0, "read_routing": "token", "think_time": 0}
@@ -136,6 +138,7 @@ def test_a_region_holds_the_writes_of_all_users_and_warns_of_more() -> None:
         dl.run(REGIONS, **paused, clients=10, op_timeout=0.05)
 
 
+@pytest.mark.former_defaults
 def test_a_disk_that_always_lies_says_when_it_stores_a_write_after_all() -> None:
     alone = {"nodes": 1, "read_fraction": 0, "client_pace": 1e5, "delay": "10us", "fsync": "10us"}
     alone |= {"duration": 2, "warmup": 0, "heal_time": 0, "check_history": False, "seed": 1}

@@ -261,6 +261,7 @@ def test_each_time_of_a_model_with_a_warm_up_is_checked(name):
     ],
 )
 @pytest.mark.exact_rows  # some rows give the time of a fault that is off
+@pytest.mark.former_defaults
 def test_a_fault_that_begins_no_single_episode_does_not_warn(model, time, fault, setting):
     assert not run_at(model, time, fault, setting)[1]
 

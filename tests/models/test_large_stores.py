@@ -29,6 +29,7 @@ pytestmark = [
 
 
 @pytest.mark.parametrize("model", STORES)
+@pytest.mark.former_defaults
 def test_a_large_store_serves_as_a_small_one_does(model: str) -> None:
     own = STORES[model] | {"delay": "1ms", "warmup": 0.5, "duration": 1.5}
     large = dl.run(model, **LARGE | own, keep="history")
@@ -86,11 +87,12 @@ def test_a_long_snapshot_arrives_in_one_chain_of_chunks(trouble: str) -> None:
 @pytest.mark.parametrize("model", [RAFT, QUORUM])
 def test_a_large_store_is_a_component(model: str) -> None:
     load = {"workers": CLIENTS, "keys": KEYS, "arrival_rate": 10_000, "jobs": 6000, "seed": 1}
-    run = stores.run(model, STORES[model] | {"delay": "1ms"}, **load)
+    run = stores.run(model, STORES[model] | {"delay": "1ms", "processing": None, "fsync": 0}, **load)
     assert run["db.is_linearizable"] == 1 and run.violations == 0 and run.success_ratio == 1
     assert run["db.model.latency_p50"] == pytest.approx(0.004, rel=0.02)  # two round trips
 
 
+@pytest.mark.former_defaults
 def test_a_client_expects_what_it_saw_of_any_key() -> None:
     """One client alone knows every value, so none of its compare-and-sets fails."""
     alone = {"clients": 1, "cas_fraction": 1, "read_fraction": 0, "client_pace": 1e4, "fsync": 0, "seed": 1}
@@ -107,6 +109,7 @@ def test_a_client_expects_what_it_saw_of_any_key() -> None:
 @pytest.mark.parametrize(
     ("model", "own"), [(RAFT, {"cas_fraction": 0.4}), (QUORUM, {"conflict": "siblings", "sibling_limit": 1})]
 )
+@pytest.mark.former_defaults
 def test_what_clients_remember_takes_memory_only_for_their_work(model: str, own: dict[str, Any]) -> None:
     """A word for each client and key would take 40 GB."""
     run = dl.run(model, **LARGE | STORES[model] | own, duration=1, warmup=0.5, budget={"memory": 10**9})
@@ -182,6 +185,7 @@ def test_many_clients_read_and_watch_at_once() -> None:
         ),
     ],
 )
+@pytest.mark.former_defaults
 def test_a_size_beyond_the_limit_is_refused(model: str, settings: dict[str, Any], message: str) -> None:
     with pytest.raises(ValueError, match=message):
         dl.run(model, **settings)

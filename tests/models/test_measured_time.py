@@ -100,6 +100,7 @@ def test_a_store_that_nobody_asks_again_is_not_stuck(name: str, params: dict[str
 
 
 @pytest.mark.may_warn("warmup")
+@pytest.mark.former_defaults
 def test_a_store_whose_requests_still_fail_is_stuck() -> None:
     pause = dl.faults(dl.fault("pause", node=1, at=1, lasts=0.1))
     slow = {"ack": "all", "delay": 2, "write_rate": 5, "reads": 0, "duration": 3, "heal_time": 15}
@@ -109,6 +110,7 @@ def test_a_store_whose_requests_still_fail_is_stuck() -> None:
 @pytest.mark.parametrize("disk, level", [("kept", "flushed"), ("kept", "memory"), ("lost", "flushed")])
 @pytest.mark.parametrize("fsync", [0, 0.001])
 @pytest.mark.may_warn("guarantee")
+@pytest.mark.former_defaults
 def test_a_store_that_is_down_has_lost_what_is_on_no_disk(disk: str, level: str, fsync: float) -> None:
     """The witness is the same run with the time to start again."""
     power = dl.faults(*(dl.fault("crash", node=i, at=2.1, disk=disk) for i in range(3)))
@@ -128,6 +130,7 @@ BAD_LINKS = [{"loss": 1}, {"corrupt": 0.9}, {"bandwidth": 300}, {"links": "delay
 @pytest.mark.parametrize("name, params", [("consensus.raft", {}), *OTHER_PROTOCOLS], ids=str)
 @pytest.mark.parametrize("links", BAD_LINKS, ids=str)
 @pytest.mark.may_warn("overload")
+@pytest.mark.former_defaults
 def test_bad_links_are_no_fault_of_the_protocol(
     name: str, params: dict[str, Any], links: dict[str, Any]
 ) -> None:

@@ -104,6 +104,7 @@ def list_overloads(result):
 
 
 @pytest.mark.parametrize(("model", "load", "values", "subject", "column", "settings"), CASES)
+@pytest.mark.former_defaults
 def test_overload_is_reported_where_times_grow(model, load, values, subject, column, settings):
     length = list(settings)[-1]
     short, long = (

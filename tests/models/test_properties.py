@@ -55,6 +55,7 @@ def test_a_violation_is_a_fault_only_where_the_descriptor_guarantees_the_invaria
     assert dict(checks.violated(raft, values, forgetful | {"crash_disk": "torn"}))
 
 
+@pytest.mark.former_defaults
 def test_a_cluster_that_keeps_a_deaf_leader_is_found():
     raft = model("consensus.raft")
     deaf = "; ".join(f"kind=one_way, node={node}, peer=leader, at=1" for node in (0, 1, 2))

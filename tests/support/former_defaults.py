@@ -43,8 +43,10 @@ def former_defaults() -> Iterator[None]:
     def settle_without_dependent(model, rows, *args, **options):
         before = rows.copy()
         settled = settle(model, rows, *args, **options)
-        dependent = model.adapter.dependent if model.name in FORMER else ()
-        for name in set(dependent) & set(settled.derived):
+        dependent = set(model.adapter.dependent if model.name in FORMER else ())
+        if "failure_timeout" in dependent:  # such a timeout has always come with heartbeats
+            dependent.remove("heartbeat_interval")
+        for name in dependent & set(settled.derived):
             settled.rows[name] = before[name]
         return settled._replace(derived=[name for name in settled.derived if name not in dependent])
 

@@ -12,6 +12,7 @@ from distlab._base.checks import SEED_MAX, integer, short, unknown
 from distlab._base.release import RELEASE, STAMP
 from distlab._base.vocabulary import PARAMETERS
 from distlab._diagnostics.collect import Diagnosis
+from distlab._inputs import dotted, lengths, setup_text
 from distlab._inputs.call import resolve
 from distlab._inputs.choices import Choices
 from distlab._inputs.design import Plan
@@ -137,6 +138,9 @@ def run_setup(
         if not isinstance(text, str):
             raise TypeError(f"{name} must be text, not {short(text)}")
     model, row, pool = read_setup(setup)
+    if model.adapter and model.adapter.dependent:  # the row is as written, without the defaults that follow
+        chosen = dotted.parameters(model, setup_text.parameters_in(setup))
+        row, _ = lengths.derive(model, row, pool, chosen)
     return run_row(
         model,
         row,

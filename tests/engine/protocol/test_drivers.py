@@ -91,6 +91,7 @@ def test_a_retry_passes_over_the_nearest_server():
 
 
 @pytest.mark.parametrize("driver", ["keepalive", "ideal"])
+@pytest.mark.former_defaults
 def test_a_driver_does_the_same_alone(driver):
     """Clients that are so many that they rarely wait for a reply are an open load."""
     alone = dl.sweep(

@@ -46,6 +46,7 @@ def test_etcd_without_a_majority_for_22_of_40_seconds():
         (LEADERLESS, {"w": 3}),
     ],
 )
+@pytest.mark.former_defaults
 def test_an_outage_weighs_as_much_as_it_lasts(model, settings):
     """The requests of 10 s succeed. Those of the next 9 s have timed out at the end."""
     outage = {"faults": "kind=crash, node=each, at=11", "duration": 21, "op_timeout": 1}
@@ -54,6 +55,7 @@ def test_an_outage_weighs_as_much_as_it_lasts(model, settings):
     assert dl.run(model, clients=10, **settings, **outage).success_ratio > 0.9
 
 
+@pytest.mark.former_defaults
 def test_a_rate_alone_is_not_limited_by_ten_clients():
     """Ten clients could send 1000 requests a second."""
     run = run_raft_desk(client_rate=5000, duration=3)
@@ -68,6 +70,7 @@ def test_a_cluster_gets_as_many_clients_as_its_rate_needs():
 
 
 @each_desk
+@pytest.mark.former_defaults
 def test_a_request_waits_for_a_client_from_when_it_was_due(run_desk):
     """One client is an M/D/1 queue. At a load of 0.5, the mean wait is half a service time."""
     run = run_desk(client_rate=50, clients=1, duration=200)

@@ -181,6 +181,7 @@ def test_nodes_without_a_place_are_named(settings, code, text):
         ("disk_slow", {"fsync": "1ms"}, False),
     ],
 )
+@pytest.mark.former_defaults
 def test_a_slow_fault_warns_exactly_if_it_changes_nothing(kind, costs, is_idle):
     slowed = dl.run("consensus.raft", faults=dl.fault(kind, node="each", at=1, amount=9), **costs, **SHORT)
     assert (slowed.latency_mean == dl.run("consensus.raft", **costs, **SHORT).latency_mean) == is_idle

@@ -98,6 +98,7 @@ def test_a_random_fault_may_miss_by_chance() -> None:
 
 
 @pytest.mark.exact_rows  # a plain call fits its lengths to the faults
+@pytest.mark.former_defaults
 def test_advice_is_given_only_where_it_helps() -> None:
     (raft,) = unreached(dl.run, "consensus.raft", **RAFT, faults=f"{CRASH}, at=3s; {CRASH}, at=4s")
     assert raft.endswith("begins at 3 s, but faults end at 2 s; raise duration (1 more took no part either)")

@@ -36,7 +36,7 @@ STORED_RAFT = {
     name: FORMER["consensus.raft"][name]
     for name in (
         "batch", "pipeline", "pipeline_bytes", "uncommitted_bytes", "storage", "log_capacity",
-        "snapshot_every", "chunk_bytes",
+        "snapshot_every", "chunk_bytes", "nodes", "processing", "ordering", "read_fraction", "op_timeout",
     )
 }  # fmt: skip
 

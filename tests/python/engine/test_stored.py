@@ -139,6 +139,7 @@ def test_a_difference_is_found() -> None:
 
 
 @pytest.mark.parametrize(("kind", "name"), RESULTS)
+@pytest.mark.former_defaults
 def test_a_saved_result_says_what_it_said(kind: str, name: str) -> None:
     result = dl.load(STORED / kind / f"{name}.npz")
     assert lost(EXPECTED[kind][name], again(make.told(result))) == []

@@ -195,6 +195,7 @@ def test_a_long_line_breaks_between_parameters():
 
 @pytest.mark.tier("ci")
 @pytest.mark.parametrize("model", [model for model in dl.models() if model.built_in], ids=lambda m: m.name)
+@pytest.mark.former_defaults
 def test_the_line_is_short_and_true(model):
     """Typing the values of the line gives the defaults, to the three digits that it shows."""
     run = model()
@@ -211,6 +212,7 @@ def test_the_line_is_short_and_true(model):
 @pytest.mark.tier("ci")
 @pytest.mark.filterwarnings("ignore::distlab.DistlabWarning")
 @pytest.mark.parametrize("model", [model for model in dl.models() if model.built_in], ids=lambda m: m.name)
+@pytest.mark.former_defaults
 def test_each_named_default_has_an_effect(model):
     # The suspicion timeout and the agent's buffer act only when something goes wrong.
     trouble = {

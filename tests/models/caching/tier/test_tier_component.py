@@ -167,7 +167,8 @@ def test_values_come_from_a_callee_that_keeps_data():
 
 def test_a_cache_keeps_what_a_lagging_replica_returns():
     def missed_own_writes(routing, **cache):
-        store = f"name=db, model=replication.leader_follower_store(delay=50ms, read_routing={routing})"
+        own = f"delay=50ms, client_delay=0.5ms, read_routing={routing}"
+        store = f"name=db, model=replication.leader_follower_store({own})"
         load = {"keys": 20, "users": 10, "arrival_rate": 50, "check_history": True, "reps": 4}
         return systems({"ttl": 5} | cache, store, **load).stats("read_your_writes")["mean"]
 

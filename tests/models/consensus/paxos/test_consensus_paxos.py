@@ -96,6 +96,7 @@ def test_without_persistent_promises_two_values_are_chosen():
 
 
 @pytest.mark.filterwarnings("ignore:.*two values can be chosen")
+@pytest.mark.former_defaults
 def test_a_value_counts_as_chosen_before_anybody_learns_it():
     """The same from the trace: a quorum has voted for the value in one ballot."""
     broken = 0
@@ -113,6 +114,7 @@ def test_a_value_counts_as_chosen_before_anybody_learns_it():
     assert broken > 2
 
 
+@pytest.mark.former_defaults
 def test_what_cannot_be_is_refused():
     with pytest.raises(ValueError, match="phase2_quorum = 6 must be at most acceptors = 5"):
         dl.run(MODEL, phase2_quorum=6)
@@ -138,6 +140,7 @@ def under_faults(reps, **setting):
     return dl.sweep(MODEL, **(HARSH | setting), reps=reps, seed=1, progress=False).array
 
 
+@pytest.mark.former_defaults
 def test_a_leader_needs_one_round_trip_and_two_messages_an_acceptor():
     """And the client another round trip to the leader, which a lease lets answer reads alone."""
     calm = EVEN | {"protocol": "multi", "clients": 1, "client_pace": 50, "duration": 10, "timeout": 0.1}
@@ -174,6 +177,7 @@ def test_each_mistake_shows_there_too(protocol, bug):
 ALONE = EVEN | {"protocol": "cas", "clients": 1, "keys": 1, "client_pace": 50, "duration": 100}
 
 
+@pytest.mark.former_defaults
 def test_a_proposer_that_goes_on_needs_one_round_trip_instead_of_two():
     two, one = (dl.run(MODEL, **ALONE, proposers=1, one_round_trip=short) for short in (False, True))
     assert two.latency_mean == pytest.approx(0.002 + 2 * 0.002, rel=1e-6)
@@ -182,6 +186,7 @@ def test_a_proposer_that_goes_on_needs_one_round_trip_instead_of_two():
     assert two.messages / two.ballots == pytest.approx(4 * 5 + 2, rel=0.01)
 
 
+@pytest.mark.former_defaults
 def test_where_proposers_take_turns_the_short_cut_costs_a_refusal():
     """The next of 5 proposers is the last one in 1 of 5 cases; otherwise acceptors refuse it first."""
     mixed = dl.sweep(MODEL, **ALONE, proposers=5, one_round_trip=True, reps=4, seed=1, progress=False)
@@ -265,6 +270,7 @@ def test_a_proposer_without_a_quorum_times_out_until_the_end():
     assert (calm.undecided, calm.timeouts, calm.fault_count) == (0, 0, 0)
 
 
+@pytest.mark.former_defaults
 def test_the_series_adds_up_to_the_metrics():
     world = {"protocol": "multi", "duration": 4, "warmup": 0, "interval": 0.5}
     run = dl.run(MODEL, **world, faults="kind=crash, node=3, time=1, duration=1.25", keep="series")

@@ -25,6 +25,7 @@ def test_five_servers_take_12000_writes_on_any_disk(fsync: str | None) -> None:
 
 @pytest.mark.parametrize("roles", [{"nodes": 5}, {"proposers": 1, "acceptors": 4}])
 @pytest.mark.parametrize(("batches", "inputs_per_write"), [(False, 5), (True, 1)])
+@pytest.mark.former_defaults
 def test_a_busy_leader_pays_for_one_vote_per_batch(
     roles: dict[str, int], batches: bool, inputs_per_write: int
 ) -> None:

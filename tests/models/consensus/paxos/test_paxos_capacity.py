@@ -18,12 +18,14 @@ def loaded(clients: int, **settings: Any) -> dl.Run:
 
 @pytest.mark.parametrize("clients", [100, 1000])
 @pytest.mark.parametrize("retry_timeout", [0.3, 0.015])
+@pytest.mark.former_defaults
 def test_every_client_can_have_a_command_in_the_log(clients: int, retry_timeout: float) -> None:
     run = loaded(clients, proposers=1, retry_timeout=retry_timeout)
     assert run.latency_max == pytest.approx(4 * DELAY, rel=0.01)
     assert run.throughput == pytest.approx(clients / (8 * DELAY), rel=0.04)
 
 
+@pytest.mark.former_defaults
 def test_a_log_of_a_given_capacity_limits_the_throughput() -> None:
     """An entry is pending for a round trip, and the snapshot frees half of the log at a time."""
     with pytest.warns(dl.DistlabWarning, match="log of 64 entries was full"):
@@ -53,12 +55,14 @@ def test_a_log_that_fills_while_no_quorum_answers_is_not_reported() -> None:
 
 @pytest.mark.parametrize("sync_interval", [None, 0.5])
 @pytest.mark.exact_rows
+@pytest.mark.former_defaults
 def test_faults_end_at_duration_although_the_last_event_is_earlier(sync_interval: float | None) -> None:
     run = dl.run(PAXOS, faults="kind=crash, node=0, time=1ms", duration=2, sync_interval=sync_interval)
     assert run.undecided == 1
 
 
 @pytest.mark.parametrize("delay", [0.009, 0.011, 0.1, 0.4])
+@pytest.mark.former_defaults
 def test_a_lease_holds_however_many_heartbeats_are_under_way(delay: float) -> None:
     """A read then takes only the client's round trip. The lease lasts 0.9 s, and is renewed every 20 ms."""
     far = {"delay": delay, "timeout": 2, "retry_timeout": 2, "op_timeout": 5, "duration": 15, "warmup": 8}

@@ -57,6 +57,7 @@ def test_the_first_of_several_random_timeouts_starts_a_ballot(roles: dict[str, i
 
 
 @pytest.mark.parametrize(("setting", "extra"), [({"timeout_spread": 0}, 0), ({"backoff": "7ms"}, 0.007)])
+@pytest.mark.former_defaults
 def test_the_random_part_can_be_replaced(setting: dict[str, Any], extra: float) -> None:
     assert first_ballot_after_crash(1, nodes=3, **setting) == pytest.approx(TIMEOUT + extra, rel=1e-3)
 

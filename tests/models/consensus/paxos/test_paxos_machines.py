@@ -136,6 +136,7 @@ def test_the_same_faults_find_each_planted_bug_on_machines(bug: str) -> None:
 
 
 @pytest.mark.parametrize("protocol", ["single", "multi", "cas"])
+@pytest.mark.former_defaults
 def test_a_majority_as_a_system_is_the_default(protocol: str) -> None:
     default = dl.run(PAXOS, protocol=protocol, loss=0.1, seed=1)
     majority = dl.quorums("majority(v, w, x, y, z)")
@@ -161,6 +162,7 @@ def test_systems_are_an_axis_and_part_of_a_setup() -> None:
         ("/", "quorum_system: expected"),
     ],
 )
+@pytest.mark.former_defaults
 def test_a_bad_system_is_refused(text: str, error: str) -> None:
     with pytest.raises(ValueError, match=error):
         dl.run(PAXOS, quorum_system=text)

@@ -2,6 +2,8 @@
 
 from collections import Counter
 
+import pytest
+
 from staging import Staged, example, variations
 
 MODEL = "consensus.paxos"
@@ -34,6 +36,7 @@ def test_the_second_proposer_adopts_the_first_value_unless_it_has_the_bug():
         assert bool(staged.moments("second")) == (bug != "none")
 
 
+@pytest.mark.former_defaults
 def test_a_quorum_shows_each_slot_when_it_is_executed():
     params = {"protocol": "multi", "duration": 1, "warmup": 0, "heal_time": 0, "client_pace": 60}
     staged = Staged(MODEL, 2, params | {"faults": "kind=crash, node=leader, at=0.3s"})
@@ -44,6 +47,7 @@ def test_a_quorum_shows_each_slot_when_it_is_executed():
     assert len(staged.moments("leads")) == staged.run().leaders > 1
 
 
+@pytest.mark.former_defaults
 def test_the_registers_show_only_what_clients_have_written():
     params = {"protocol": "cas", "duration": 0.3, "warmup": 0, "heal_time": 0, "client_pace": 30}
     staged = Staged(MODEL, 1, params)

@@ -69,7 +69,7 @@ def test_etcd_keeps_up_because_writes_share_an_fsync(rate: int) -> None:
 
 
 def test_etcd_keeps_up_as_a_component() -> None:
-    topology = {"db": {"model": dl.preset("etcd"), "workers": 200}}
+    topology = {"db": {"model": dl.preset("etcd", read_fraction=0), "workers": 200}}
     run = quiet_run("services.graph", topology=topology, arrival_rate=10_000, read_fraction=0, jobs=10_000)
     assert run.success_ratio == 1 and run.latency_max < 0.02
 

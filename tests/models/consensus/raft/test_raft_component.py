@@ -22,7 +22,7 @@ def run(own: dict[str, Any] | None = None, **graph: Any) -> dl.Run:
 @pytest.mark.parametrize("own", [{}, {"endpoint": "any"}, {"read_mode": "lease"}])
 def test_it_agrees_with_raft_alone(own: dict[str, Any]) -> None:
     inside = [run(own, arrival_rate=50, workers=50, jobs=500, seed=k) for k in range(8)]
-    load = {"clients": 10, "client_pace": 50, "warmup": 3, "duration": 12, "heal_time": 0}
+    load = {"clients": 10, "client_pace": 50, "read_fraction": 0.5, "warmup": 3, "duration": 12, "heal_time": 0}
     alone = [dl.run(RAFT, **THREE | own | load, seed=k) for k in range(8)]
     stores.assert_agree(
         inside, alone, "latency_mean", "read_latency_mean", "commit_latency_mean", "throughput"
@@ -147,7 +147,7 @@ def test_a_deadline_ends_the_retries_of_a_connection(propagation: str) -> None:
     down = {"faults": "kind=crash, node=db, time=0", "jobs": 100, "warmup_fraction": 0, "workers": 100}
     sent = run(timeout=0.3, deadline_propagation=propagation, **down)["db.messages"]
     assert sent == 100
-    assert run(timeout=0.3, arrival_rate=10, **down)["db.messages"] == 100 * 7  # every 0.3 s for 2 s
+    assert run(timeout=0.3, arrival_rate=10, **down)["db.messages"] == 100 * 4  # every 0.3 s for 1 s
 
 
 def test_short_deadlines_still_find_the_new_leader() -> None:

@@ -35,6 +35,7 @@ FORCE = dl.table([{"time": 2, "ask": "force new cluster", "node": 0}])
 RAFT = {"duration": 6, "heal_time": 0, "reps": 4, "seed": 1}
 
 
+@pytest.mark.former_defaults
 def test_a_forced_cluster_serves_again_without_the_old_quorum():
     gone = dl.faults(*(dl.fault("crash", node=k, at="1s") for k in (2, 3, 4)))
     down, forced = (
@@ -52,6 +53,7 @@ def test_forcing_a_cluster_beside_a_living_quorum_breaks_raft():
 
 
 @pytest.mark.parametrize("node", [{}, {"node": 5}])
+@pytest.mark.former_defaults
 def test_a_forced_cluster_needs_a_server(node):
     with pytest.raises(ValueError, match="force new cluster needs a node from 0 to 4"):
         dl.run("consensus.raft", changes=dl.table([dict(time=1, ask="force new cluster", **node)]))

@@ -114,7 +114,7 @@ def test_labels_and_tables_name_what_differs(tmp_path: Path) -> None:
         "primary, one replica": PRIMARY,
         "D": f"{LEADERLESS}(write_back=true)",
     }
-    sweep = sweep_designs(designs, nodes=5)
+    sweep = sweep_designs(designs, nodes=5, delay="60ms")
     sweep.save(tmp_path / "designs.npz")
     for result in (sweep, dl.load(tmp_path / "designs.npz")):
         assert label_designs(result) == [
@@ -129,7 +129,7 @@ def test_labels_and_tables_name_what_differs(tmp_path: Path) -> None:
     for shown in (sweep, sweep.compare("model"), of_two, pickle.loads(pickle.dumps(of_two))):
         for text in (str(shown), shown._repr_html_()):
             assert "copies" in text.partition("Choices that differ:")[2].partition("Timers and")[0]
-            assert "failure_timeout=500 ms" in text
+            assert "failure_timeout=600 ms" in text
 
 
 def test_a_choice_that_changes_along_another_axis_is_qualified() -> None:

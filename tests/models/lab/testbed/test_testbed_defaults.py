@@ -23,11 +23,11 @@ def test_a_run_has_the_defaults_but_not_the_machines() -> None:
         assert all(f"{name}=" in text for name in defaults)
 
 
-@pytest.mark.parametrize("choice", [True, False])
-def test_what_the_design_has_chosen_is_no_default(choice: bool) -> None:
-    assert dl.run(BED, model=PRIMARY, **SHORT).design_defaults()["own_connections"] is True
-    run = dl.run(BED, model=dl.setup(PRIMARY, own_connections=choice), **SHORT)
-    assert "own_connections" not in run.design_defaults()
+@pytest.mark.parametrize("choice", [0.3, 0.1])
+def test_what_the_design_has_chosen_is_no_default(choice: float) -> None:
+    assert dl.run(BED, model=PRIMARY, timeout=0.2, **SHORT).design_defaults()["retry_timeout"] == 0.1
+    run = dl.run(BED, model=dl.setup(PRIMARY, retry_timeout=choice), timeout=0.2, **SHORT)
+    assert "retry_timeout" not in run.design_defaults()
     assert not run.warnings
 
 
@@ -41,12 +41,14 @@ def test_a_design_that_chooses_all_its_defaults_gives_the_same_run() -> None:
 
 
 def test_a_table_has_a_line_for_each_design() -> None:
-    sweep = dl.sweep(BED, model={"A": RAFT, "B": PRIMARY}, delay=["1ms", "40ms"], reps=1, **SHORT)
+    sweep = dl.sweep(
+        BED, model={"A": RAFT, "B": PRIMARY}, delay=["1ms", "40ms"], timeout=0.5, reps=1, **SHORT
+    )
     for result in (sweep, pickle.loads(pickle.dumps(sweep))):
         of_raft, of_primary = str(result).split("Defaults of the test bed for ")[1:]
         assert of_raft.startswith("A: ")
         assert "election_timeout varies" in of_raft
-        assert "own_connections=True" in of_primary
+        assert "retry_timeout=250 ms" in of_primary
     assert "election_timeout" not in sweep.design_defaults({"model": "A", "delay": "1ms"})
     assert sweep.design_defaults(1)["election_timeout"] == pytest.approx(0.4)
     assert "Defaults of the test bed: " in str(sweep.sel(model="B"))

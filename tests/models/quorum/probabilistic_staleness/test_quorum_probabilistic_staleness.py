@@ -181,6 +181,7 @@ def test_measured_delays_by_hand(n: int, r: int, w: int, region: float, all_aske
 
 
 @pytest.mark.parametrize(("n", "w"), [(3, 1), (3, 2), (5, 2)])
+@pytest.mark.former_defaults
 def test_a_store_with_messages_has_the_same_stale_reads(n: int, w: int) -> None:
     """One client of replication.leaderless_quorum_kv reads or writes, half of the time each, and pauses."""
     mean, pause = 10e-3, 20e-3  # of a message; longest pause

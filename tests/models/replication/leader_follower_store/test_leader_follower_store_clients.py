@@ -18,6 +18,7 @@ def test_readers_leave_a_dead_follower(routing):
     assert run.success_ratio > 0.995
 
 
+@pytest.mark.former_defaults
 def test_readers_leave_a_silent_follower_after_their_timeout():
     """It gets a third of the reads for 0.5 s. Half of the operations in the 5 measured seconds are reads."""
     run = dl.run(MODEL, **LIGHT, op_timeout=0.5, faults=dl.fault("crash", node=1, at=1))
@@ -37,6 +38,7 @@ def test_readers_in_a_graph_leave_a_dead_follower():
 
 
 @pytest.mark.parametrize(("clients", "write_ms"), [("a", 2), ("b", 40), ("a|b", 21)])
+@pytest.mark.former_defaults
 def test_a_map_places_the_applications(clients, write_ms):
     run = dl.run(MODEL, **LIGHT, links=f"{MAP}, clients={clients}")
     assert 1e3 * run.write_latency_mean == pytest.approx(write_ms, rel=0.1)
@@ -65,6 +67,7 @@ def test_resent_writes_and_group_commits_are_safe_across_failovers(ordering):
     assert not sweep.array["lost"].any()
 
 
+@pytest.mark.former_defaults
 def test_a_write_pays_for_the_processor_and_the_card():
     """It travels for 1 ms, is processed for 2 ms, and its 10 064 bytes and the reply's 64 take 1 us each."""
     machines = {"processing": "2ms", "node_bandwidth": 1e6, "write_size": 10_000}

@@ -29,7 +29,7 @@ def test_it_agrees_with_the_store_alone(own: dict[str, Any]) -> None:
 
 def test_the_lag_is_that_of_its_closed_form() -> None:
     """One delay and an M/M/1 queue."""
-    result = run({"apply_time": "exponential(0.9ms)"}, arrival_rate=1000, jobs=40_000)
+    result = run({"apply_time": "exponential(0.9ms)", "processing": None, "fsync": 0}, arrival_rate=1000, jobs=40_000)
     assert result["db.lag_mean"] == pytest.approx(0.001 + 1 / (1 / 0.0009 - 500), rel=0.03)
 
 
@@ -127,7 +127,7 @@ def test_a_majority_loses_nothing_while_the_logs_grow(fsync: Any) -> None:
 
 
 def test_a_write_takes_effect_although_its_session_has_given_up() -> None:
-    own = {"ack": "all", "op_timeout": 0.01, "delay": "20ms"}
+    own = {"ack": "all", "op_timeout": 0.01, "delay": "20ms", "client_delay": "0.5ms", "retry_timeout": None}
     result = run(own, read_fraction=0, max_attempts=2, warmup_fraction=0)
     assert (result.acknowledged_writes, result.effects_duplicated) == (0, 1000)
 

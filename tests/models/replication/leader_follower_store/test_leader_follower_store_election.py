@@ -51,6 +51,7 @@ def test_a_minority_does_not_raise_its_epoch_while_it_waits():
     assert long["failovers"].tolist() == short["failovers"].tolist() and (long["failovers"] == 1).any()
 
 
+@pytest.mark.former_defaults
 def test_all_times_can_be_stretched_together():
     def run(k):
         times = {"failover_timeout": 1, "heartbeat_interval": 0.1, "op_timeout": 2, "retry_delay": 0.1}

@@ -3,6 +3,7 @@
 import json
 
 import numpy as np
+import pytest
 
 from distlab.lesson import walk
 from staging import Staged, example, variations
@@ -103,6 +104,7 @@ def test_a_blocked_replay_and_a_jump_of_a_clock_can_be_seen():
     assert [staged.state(2, "clock_jump", time) for time in (0.5, 1)] == [None, -1]
 
 
+@pytest.mark.former_defaults
 def test_each_follower_is_drawn_replaying_every_write_and_only_one_answering_each_read():
     params = {"followers": 3, "read_routing": "follower", "reads": 0, "read_rate": 8, "write_rate": 2}
     params |= {"read_time": "100ms", "apply_time": "150ms", "duration": 8, "warmup": 0}

@@ -17,6 +17,7 @@ pytestmark = stores.NO_OTHER_WARNING
 def test_10000_sessions_on_a_million_keys_agree_with_their_history() -> None:
     """Each session thinks for 1 s. Followers show its write 0.2 s later, so 2 reads in 3 miss it."""
     load = {"write_rate": 10_000, "think_time": 1, "duration": 2, "warmup": 0, "apply_time": 0}
+    load |= {"processing": None, "fsync": 0, "client_delay": "0.5ms"}
     result = dl.run(STORE, keys=KEYS, **load, apply_delay=1.2, check_history=True, keep="history", seed=1)
     assert result.success_ratio == 1 and result.is_linearizable == 0
     assert result.read_your_writes == pytest.approx(2 / 3, abs=0.02)
@@ -44,6 +45,7 @@ def test_a_million_keys_survive_a_failover_and_a_restart() -> None:
 def test_it_serves_10000_users_and_a_million_keys_in_a_graph() -> None:
     """The lag is one delay and an M/M/1 queue."""
     own = {"client_delay": 0.4, "apply_time": "exponential(0.1ms)", "read_routing": "leader"}
+    own |= {"processing": None, "fsync": 0, "retry_timeout": None, "op_timeout": 2}
     graph = {"keys": KEYS, "users": 10_000, "workers": 10_000, "arrival_rate": 10_000, "jobs": 25_000}
     result = stores.run(STORE, own | {"check_history": True}, **graph)
     assert result.success_ratio == 1 and result["db.is_linearizable"] == 1

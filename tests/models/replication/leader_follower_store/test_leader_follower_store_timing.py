@@ -17,12 +17,14 @@ def runs(**params):
 
 
 @pytest.mark.parametrize("workers", [1, 3])
+@pytest.mark.former_defaults
 def test_replay_is_confirmed_without_other_traffic(workers):
     found = runs(ack="first", ack_level="applied", apply_workers=workers)
     assert found.mean("write_latency_mean") == pytest.approx(0.101, abs=1e-4)
 
 
 @pytest.mark.parametrize(("level", "fsyncs"), [("written", 1), ("flushed", 2)])
+@pytest.mark.former_defaults
 def test_flushing_first_puts_the_two_fsyncs_in_a_row(level, fsyncs):
     found = runs(ack="first", fsync="8ms", ship_level=level)
     assert found.mean("write_latency_mean") == pytest.approx(0.1 + fsyncs * 0.008, abs=2e-4)
@@ -51,6 +53,7 @@ def test_a_log_that_is_held_back_does_not_pass_for_fresh():
 
 
 @pytest.mark.parametrize(("delay", "lag"), [(0.02, 0.051), (0.3, 0.301)])
+@pytest.mark.former_defaults
 def test_the_apply_delay_counts_from_the_commit(delay, lag):
     assert runs(apply_delay=delay).mean("lag_mean") == pytest.approx(lag, abs=1e-4)
 

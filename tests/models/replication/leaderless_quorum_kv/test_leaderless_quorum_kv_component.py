@@ -55,8 +55,8 @@ def test_a_closed_load_has_the_throughput_of_littles_law() -> None:
 @pytest.mark.parametrize(
     "own, graph",
     [
-        ({"skew": "50ms"}, {}),
-        ({"flush_interval": 2}, {"faults": "kind=crash, node=db, time=5s, duration=0.1s"}),
+        ({"skew": "50ms", "nodes": 6}, {}),
+        ({"flush_interval": 2, "nodes": 6}, {"faults": "kind=crash, node=db, time=5s, duration=0.1s"}),
     ],
 )
 def test_lost_effects_are_the_writes_that_the_store_counts_as_lost(
@@ -79,7 +79,7 @@ def test_a_write_that_reaches_too_few_replicas_takes_effect_with_each_attempt() 
 def test_deadlines_free_the_connections_that_wait_for_a_slow_coordinator(
     propagation: str, served: bool
 ) -> None:
-    own = {"read_from_all": True, "links": "to=0, delay=100s"}
+    own = {"nodes": 6, "read_from_all": True, "links": "to=0, delay=100s", "replica_timeout": 0.5}
     result = run(own, workers=4, timeout=0.02, deadline_propagation=propagation)
     assert (result.success_ratio == pytest.approx(5 / 6, abs=0.04)) == served
 

@@ -1,5 +1,7 @@
 """The scene of the leaderless store against the run's table `replicas` and the overlap of quorums."""
 
+import pytest
+
 from staging import Staged, example, variations
 
 NAME = "replication.leaderless_quorum_kv"
@@ -46,6 +48,7 @@ def test_the_ending_does_not_deny_a_stale_read_of_the_warm_up():
     assert ending.startswith("No read was stale in the run after its warm-up")
 
 
+@pytest.mark.former_defaults
 def test_a_stale_read_is_blamed_on_the_quorums_only_if_they_need_not_overlap():
     for more, blamed in (({"r": 1}, True), ({"r": 1, "w": 3, "bug": "hint_counts_as_write"}, False)):
         moments = Staged(NAME, 40, example(NAME) | {"keys": 2, "client_pace": 5} | more).moments("stale")
@@ -57,6 +60,7 @@ def test_a_delete_reads_as_a_noun():
     assert moment.caption.endswith("finds a delete.")
 
 
+@pytest.mark.former_defaults
 def test_the_example_draws_a_stale_read_as_two_sets_that_do_not_meet():
     staged = Staged(NAME, SEED, example(NAME))
     time = staged.moments("stale")[0].time
@@ -70,6 +74,7 @@ def test_the_example_draws_a_stale_read_as_two_sets_that_do_not_meet():
     assert [svg.count(words) for words in (">last write<", ">last read<", "stale!<")] == [2, 1, 1]
 
 
+@pytest.mark.former_defaults
 def test_the_listed_answers_are_those_of_the_history_and_each_value_has_its_own_price():
     staged = Staged(NAME, 1, example(NAME) | {"clients": 30, "client_pace": 60, "keys": 2})
     names = {(message.value, message.price) for message in staged.messages if message.kind == "write"}
@@ -80,6 +85,7 @@ def test_the_listed_answers_are_those_of_the_history_and_each_value_has_its_own_
     assert told.count("outdated") == sum(event.kind == "stale" for event in staged.events) > 0
 
 
+@pytest.mark.former_defaults
 def test_among_many_keys_a_quorum_of_servers_shows_the_write_that_was_just_saved():
     staged = Staged(NAME, 1, example(NAME) | {"keys": 1000, "nodes": 5})
     saved = [item for item in staged.items if item.place == "replies" and item.outcome == "saved"]

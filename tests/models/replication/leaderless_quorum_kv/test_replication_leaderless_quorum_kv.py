@@ -28,6 +28,7 @@ def refused(**params: Any) -> tuple[int, int]:
 
 
 @pytest.mark.parametrize(("n", "r", "w"), [(3, 1, 1), (3, 1, 2), (5, 2, 2), (5, 3, 2), (3, 2, 2)])
+@pytest.mark.former_defaults
 def test_random_quorums_miss_each_other_as_often_as_the_closed_form_says(n: int, r: int, w: int) -> None:
     runs = dl.sweep(
         MODEL, clients=1, keys=1, client_pace=200, n=n, r=r, w=w, write_to_all=False, read_repair="none",
@@ -38,6 +39,7 @@ def test_random_quorums_miss_each_other_as_often_as_the_closed_form_says(n: int,
     assert abs(stats["mean"] - exact) <= 4 * stats["se"]
 
 
+@pytest.mark.former_defaults
 def test_enumerating_who_is_asked_gives_the_closed_form_exactly() -> None:
     ways = dl.enumerate(
         MODEL, clients=1, keys=1, r=1, w=1, write_to_all=False, read_repair="none", client_pace=100,
@@ -71,6 +73,7 @@ def stale_by_hand(operations: int, rng: random.Random, mean: float = 5e-3, think
     return stale / reads
 
 
+@pytest.mark.former_defaults
 def test_stale_reads_are_as_frequent_as_by_hand() -> None:
     runs = dl.sweep(
         MODEL, clients=1, keys=1, client_pace=400, r=1, w=1, read_repair="none", delay="exponential(5ms)",
@@ -82,6 +85,7 @@ def test_stale_reads_are_as_frequent_as_by_hand() -> None:
     assert abs(stats["mean"] - np.mean(own)) <= 4 * error
 
 
+@pytest.mark.former_defaults
 def test_quorums_that_overlap_are_not_enough() -> None:
     assert refused(read_repair="none")[0] > 20
     assert refused(write_back=True) == (0, 0)
@@ -102,6 +106,7 @@ def test_timestamps_of_a_quorum_need_no_clock() -> None:
     assert refused(write_back=True, skew=0.05, timestamps="quorum") == (0, 0)
 
 
+@pytest.mark.former_defaults
 def test_writes_are_lost_where_clocks_disagree() -> None:
     lost = dl.sweep(MODEL, **BUSY, write_back=True, skew=[0, 0.05]).mean("lost")
     assert lost[0] == 0 and lost[1] > 10
@@ -133,6 +138,7 @@ def test_the_smallest_history_that_fails() -> None:
 
 
 @pytest.mark.parametrize("params", [{"n": 7}, {"r": 4}, {"w": 4}])
+@pytest.mark.former_defaults
 def test_what_cannot_be_is_refused(params: dict[str, int]) -> None:
     with pytest.raises(ValueError, match=r"n = \d"):
         dl.run(MODEL, **params)

@@ -56,6 +56,7 @@ def test_hints_are_kept_for_the_first_part_of_an_outage_only() -> None:
     assert 0 < hints[1] < hints[2] < hints[3]
 
 
+@pytest.mark.former_defaults
 def test_a_sloppy_quorum_answers_where_a_strict_one_cannot() -> None:
     """Both sides of the same outage: two of three replicas are down."""
     common = {
@@ -108,6 +109,7 @@ def test_deleted_keys_read_as_nothing() -> None:
 # --- Siblings
 
 
+@pytest.mark.former_defaults
 def test_dotted_version_vectors_keep_what_was_written_concurrently() -> None:
     """An entry for each client tells the truth as well, with longer vectors."""
     policies = ["dvv", "vv_clients", "vv", "vv_shared"]
@@ -152,6 +154,7 @@ def test_no_fault_loses_a_sibling(policy: str, sloppy: bool) -> None:
         assert run["divergent_keys"] == 0
 
 
+@pytest.mark.former_defaults
 def test_too_many_siblings_are_refused() -> None:
     runs = sweep(conflict="siblings", context="none", keys=1, sibling_limit=20)
     assert runs.array["siblings_max"].max() == 20 and runs.mean("success_ratio") < 0.9
@@ -160,6 +163,7 @@ def test_too_many_siblings_are_refused() -> None:
 # --- Disks
 
 
+@pytest.mark.former_defaults
 def test_power_fails_everywhere() -> None:
     """What is acknowledged before it is on disk is gone."""
     all_at_once = outage(*range(6), begin=4.5, length="100ms")
@@ -179,6 +183,7 @@ def test_a_write_waits_for_the_disks() -> None:
 @pytest.mark.parametrize(
     "settings", [{}, {"write_back": True}, {"timestamps": "quorum"}, {"coordinator": "client"}]
 )
+@pytest.mark.former_defaults
 def test_latencies_are_round_trips(settings: dict[str, Any]) -> None:
     run = dl.run(MODEL, delay="3ms", seed=2, **settings)
     for column in ("read_latency_mean", "write_latency_mean"):
@@ -186,6 +191,7 @@ def test_latencies_are_round_trips(settings: dict[str, Any]) -> None:
 
 
 @pytest.mark.parametrize(("n", "k"), [(3, 1), (3, 2), (5, 3), (5, 5)])
+@pytest.mark.former_defaults
 def test_operations_wait_for_the_fastest_replicas(n: int, k: int) -> None:
     """The mean of the k-th of n replies, each exponential (Renyi 1953). Requests take no time here."""
     at_once = dl.table([{"from": n, "delay": "0s"}])
@@ -225,6 +231,7 @@ def test_availability_is_that_of_a_quorum(n: int, k: int) -> None:
 
 
 @pytest.mark.parametrize(("r", "w", "from_all"), [(1, 1, True), (1, 2, True), (1, 1, False)])
+@pytest.mark.former_defaults
 def test_how_soon_a_write_is_visible(r: int, w: int, from_all: bool) -> None:
     """As quorum.probabilistic_staleness says of one write and one read with the same delays."""
     run = sweep(
@@ -304,11 +311,13 @@ def test_every_planted_bug_has_a_shortest_schedule(bug: str) -> None:
         ({"conflict": "siblings", "sibling_limit": 1000, "keys": 1100}, "siblings of each key"),
     ],
 )
+@pytest.mark.former_defaults
 def test_what_surprises_is_told(params: dict[str, Any], text: str) -> None:
     with pytest.warns(dl.DistlabWarning, match=text):
         dl.run(MODEL, **params, seed=1)
 
 
+@pytest.mark.former_defaults
 def test_a_sloppy_quorum_is_accepted_and_changes_nothing_without_faults() -> None:
     sloppy, strict = (dl.run(MODEL, sloppy=is_sloppy, duration=2, seed=1) for is_sloppy in (True, False))
     assert not sloppy.warnings and sloppy.array.tobytes() == strict.array.tobytes()
@@ -331,6 +340,7 @@ def test_what_does_not_fit_is_refused(params: dict[str, Any], text: str) -> None
 
 @pytest.mark.filterwarnings("ignore:.*numbers new writes")
 @pytest.mark.parametrize("conflict", ["lww", "siblings"])
+@pytest.mark.former_defaults
 def test_a_power_cut_takes_what_is_on_no_disk(conflict: str) -> None:
     """50 writes a second, counted from 1 s on, and all servers crash after 5 s. With a flush every 2 s, a
     write is lost if none of its 3 replicas has flushed since: the last of three flushes was 2 s / 4 ago."""
