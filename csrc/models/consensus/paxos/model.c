@@ -24,7 +24,8 @@
 #include "models/consensus/paxos/search.h"
 #include "models/consensus/paxos/settings.h"
 
-#define DUEL \
+#define DUEL                                                    \
+    "protocol=single processing=none fsync=none ordering=none " \
     "stagger=0.3ms backoff=exponential(1ms) delay=exponential(1ms) timeout=10ms duration=1 heal_time=0 "
 #define BUGS(X)                                                                                              \
     X(NONE, "none", "The protocol as it should be.", NULL, NULL)                                             \

@@ -43,6 +43,7 @@
       TAIL "write_back=true delete_fraction=0.2")                                                           \
     X(HINT_COUNTS_AS_WRITE, "hint_counts_as_write",                                                         \
       "A hint for a replica that does not answer counts towards w.", "linearizable",                        \
+      "nodes=6 failure_timeout=none read_fraction=0.5 "                                                     \
       "write_back=true partition_rate=1 partition=1 replica_timeout=0.05 client_pace=1000 duration=5 "      \
       "heal_time=0 reps=20")                                                                                \
     X(CONTEXT_IGNORED, "context_ignored", "No write replaces a sibling, whatever its client had read.",     \

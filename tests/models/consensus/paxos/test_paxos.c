@@ -132,7 +132,9 @@ static void faults_break_nothing(void **state)
         { "partition_rate", "3" }, { "pause_rate", "2" }, { "partition", "exponential(50ms)" },
         { "timeout", "20ms" },     { "lease", "50ms" },   { "heartbeat_interval", "5ms" },
         { "duration", "1" },       { "heal_time", "1" },  { "cas_fraction", "0.2" },
-        { "retry", "eager" },
+        { "retry", "eager" },      { "nodes", "none" },   { "read_fraction", "0.5" },
+        { "processing", "none" },  { "fsync", "none" },   { "ordering", "none" },
+        { "op_timeout", "2" },
     };
     const dlab_model *model = dlab_model_find("consensus.paxos", NULL);
     dlab_error err = { .code = DLAB_OK };
