@@ -131,6 +131,7 @@ def test_the_share_of_retries_does_not_depend_on_the_fan_out() -> None:
     assert float(share) == pytest.approx(100 * 6 / 13, abs=3)
 
 
+@pytest.mark.former_defaults
 def test_a_stale_read_of_a_thinned_scene_is_in_its_row() -> None:
     load = {"write_rate": 1000, "duration": 40, "delay": "exponential(2ms)", "think_time": "40ms"}
     run = dl.run("replication.leader_follower_store", seed=1, read_routing="follower", **load)

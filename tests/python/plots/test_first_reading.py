@@ -55,6 +55,7 @@ def test_a_label_is_tied_to_its_point_if_matplotlib_saves_the_figure(monkeypatch
     assert {tuple(line.get_xydata()[0]) for line in drawn if line.get_gid() == "tie"} == {(0.5, 0.5)}
 
 
+@pytest.mark.former_defaults
 def test_a_comparison_names_its_scenario_and_a_fault_that_missed():
     crash = {"faults": "kind=crash, node=leader, at=1s, lasts=2s", "duration": 5, "reps": 6}
     sweep = dl.sweep("consensus.raft", election_timeout=[0.02, 0.15, 1], **crash)

@@ -20,6 +20,7 @@ def test_the_line_stands_where_the_leader_stops_answering(seed):
     assert abs(last_answer - drawn) < 0.02
 
 
+@pytest.mark.former_defaults
 def test_several_runs_share_the_time_at_which_the_crash_is_due():
     sweep = dl.sweep("consensus.raft", **CLUSTER, keep="series", reps=3, seed=1)
     runs = {f"seed {seed}": dl.run("consensus.raft", **CLUSTER, seed=seed) for seed in (1, 2)}

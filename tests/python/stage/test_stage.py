@@ -50,12 +50,14 @@ def test_a_long_run_opens_shortly_before_its_first_fault_in_a_small_page(tmp_pat
     assert (tmp_path / "a.html").stat().st_size < 300_000
 
 
+@pytest.mark.former_defaults
 def test_a_caption_counts_the_faults_that_begin_with_its_own():
     faults = "; ".join(f"kind=crash, node={node}, at=0.8s, lasts=0.5s" for node in (0, 1, 3))
     (harm,) = [moment for moment in dl.show(RAFT, faults=faults).moments if moment.time == 0.8]
     assert harm.caption.endswith(" 2 more faults begin at the same time.")
 
 
+@pytest.mark.former_defaults
 def test_a_window_begins_with_the_state_that_the_whole_run_has_there():
     given = {"duration": 3, "client_pace": 20, "crash_rate": 0.5}
     whole, part = Staged(RAFT, 3, given), Staged(RAFT, 3, given, (1.7, 2.2))
@@ -68,6 +70,7 @@ def test_a_window_begins_with_the_state_that_the_whole_run_has_there():
     assert part.messages == [m for m in whole.messages if m.end >= 1.7 and m.time <= 2.2]
 
 
+@pytest.mark.former_defaults
 def test_the_messages_of_a_scene_are_those_of_the_trace():
     given = {"duration": 1, "heal_time": 0.3, "loss": 0.1, "duplicate": 0.1, "crash_rate": 1}
     staged = Staged(RAFT, 2, given)

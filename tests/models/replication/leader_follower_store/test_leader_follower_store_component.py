@@ -127,7 +127,7 @@ def test_a_majority_loses_nothing_while_the_logs_grow(fsync: Any) -> None:
 
 
 def test_a_write_takes_effect_although_its_session_has_given_up() -> None:
-    own = {"ack": "all", "op_timeout": 0.01, "delay": "20ms", "client_delay": "0.5ms", "retry_timeout": None}
+    own = {"ack": "all", "op_timeout": 0.01, "delay": "20ms", "own_connections": False, "retry_timeout": None}
     result = run(own, read_fraction=0, max_attempts=2, warmup_fraction=0)
     assert (result.acknowledged_writes, result.effects_duplicated) == (0, 1000)
 
