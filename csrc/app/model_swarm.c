@@ -273,7 +273,8 @@ static double given_seconds(const model_player *player, const char *name)
 }
 
 /* The defaults of a store describe a usual deployment. Its mistakes show sooner with as many writes as reads
- * and with messages that overtake each other, and it promises progress only where processing takes no time. */
+ * and with messages that overtake each other, and it promises progress under any load only where processing
+ * takes no time. */
 static int leave_usual_deployment(model_player *player, dlab_error *err)
 {
     static const char *const settings[][2] = { { "processing", "none" },

@@ -86,7 +86,7 @@ void dlab_raft_derive(dlab_raft_params *params, const dlab_raft_surroundings *su
             (int64_t)fmin((double)params->snapshot_every + SPARE_ENTRIES, DLAB_RAFT_LOG_MAX);
 }
 
-/* Fit the election timeout to the round trip, and scale its spread and the heartbeat interval in proportion. */
+/* Fit the election timeout to the round trip, and its spread and the heartbeat interval in proportion. */
 static void fit_timers(dlab_raft_params *params, const dlab_terms *terms)
 {
     const double timeout = dlab_terms_timeout(terms, "election_timeout", params->election_timeout);

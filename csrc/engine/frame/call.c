@@ -28,8 +28,8 @@ static bool has_chosen_rate(const dlab_call *call, const char *group)
     return false;
 }
 
-/* `clients` without a rate means a closed load. Usually its condition says so, but a model whose clients serve
- * both kinds of load has none. */
+/* `clients` without a rate means a closed load. Usually its condition says so, but a model whose clients
+ * serve both kinds of load has none. */
 static void close_load_of_clients(const dlab_call *call)
 {
     const int clients = dlab_layout_number(call->params, "clients");

@@ -29,9 +29,9 @@ typedef struct dlab_call {
 /* Mark the parameter that a setting changes. The name can be an alias, or a path such as "service.mean". */
 void dlab_mark_chosen(bool *chosen, const dlab_model *model, const dlab_layout *params, const char *name);
 
-/* Switch on the mechanisms of the chosen settings, see mechanisms.h, and derive the lengths that were not
- * chosen. Fail if a run would not keep a chosen value. A row that is invalid for another reason is no error
- * here. */
+/* Set the defaults that follow from the chosen settings, switch on their mechanisms, see mechanisms.h, and
+ * derive the lengths that were not chosen. Fail if a run would not keep a chosen value. A row that is invalid
+ * for another reason is no error here. */
 int dlab_call_settle(const dlab_call *call, dlab_error *err);
 
 #endif

@@ -1,5 +1,5 @@
-/* The shared tables of parameters, with the defaults that the built-in stores have in common with lab.testbed:
- * machines that take time, messages in order, and its share of reads and its timeout. */
+/* The shared tables of parameters, with the defaults that the built-in stores have in common with
+ * lab.testbed: machines that take time, messages in order, and its share of reads and its timeout. */
 #ifndef DISTLAB_SIM_STORE_FIELDS_H
 #define DISTLAB_SIM_STORE_FIELDS_H
 #include <distlab/field.h>

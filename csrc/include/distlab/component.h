@@ -154,8 +154,8 @@ typedef struct dlab_adapter {
     const char *unmeasured;
     /* The parameters whose defaults follow from other settings, as a timeout does from the delay, and the
      * function that gives them these values in a prepared row. Both may be NULL. It is called wherever the
-     * model runs, under a host between two calls of fit(). Of the terms, only `chosen` and `read_path` are set;
-     * `chosen` also has the parameters that differ from their defaults. */
+     * model runs, under a host between two calls of fit(). Of the terms, only `chosen` and `read_path` are
+     * set; `chosen` also has the parameters that differ from their defaults. */
     const char *dependent;
     void (*set_dependent)(void *params, const dlab_pool *pool, dlab_terms terms);
 } dlab_adapter;

@@ -222,8 +222,8 @@ static bool heartbeats_are_late(const dlab_paxos_params *config)
            config->heartbeat_interval >= config->timeout;
 }
 
-/* Do processors and disks leave the timers a wide margin? Clients that wait for their replies have only so many
- * messages under way. */
+/* Do processors and disks leave the timers a wide margin? Clients that wait for their replies have only so
+ * many messages under way. */
 static bool costs_are_light(const params *settings, const dlab_pool *pool)
 {
     enum { MARGIN = 10 };

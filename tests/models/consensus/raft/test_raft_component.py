@@ -22,7 +22,8 @@ def run(own: dict[str, Any] | None = None, **graph: Any) -> dl.Run:
 @pytest.mark.parametrize("own", [{}, {"endpoint": "any"}, {"read_mode": "lease"}])
 def test_it_agrees_with_raft_alone(own: dict[str, Any]) -> None:
     inside = [run(own, arrival_rate=50, workers=50, jobs=500, seed=k) for k in range(8)]
-    load = {"clients": 10, "client_pace": 50, "read_fraction": 0.5, "warmup": 3, "duration": 12, "heal_time": 0}
+    load: dict[str, float] = {"clients": 10, "client_pace": 50, "warmup": 3, "duration": 12, "heal_time": 0}
+    load |= {"read_fraction": 0.5}  # as in the graph
     alone = [dl.run(RAFT, **THREE | own | load, seed=k) for k in range(8)]
     stores.assert_agree(
         inside, alone, "latency_mean", "read_latency_mean", "commit_latency_mean", "throughput"

@@ -138,8 +138,8 @@ def test_a_deaf_leader_that_stays_in_office_is_found(setting: dict[str, Any]) ->
 
 @pytest.mark.parametrize("name, value", [("delay", 0.2), ("election_spread", 0)])
 def test_progress_is_no_invariant_where_the_timers_rule_it_out(name: str, value: float) -> None:
+    settings = {"delay": 0.001, "fsync": 0, "pre_vote": False, "election_timeout": 0.15, name: value}
     with pytest.warns(dl.DistlabWarning, match=name):
-        settings = {"delay": 0.001, "fsync": 0, "pre_vote": False, "election_timeout": 0.15, name: value}
         run = dl.run(RAFT, **settings)
     assert (run.stuck, run.violations, run.unavailability) == (1, 0, pytest.approx(9))
 

@@ -29,7 +29,8 @@ def test_it_agrees_with_the_store_alone(own: dict[str, Any]) -> None:
 
 def test_the_lag_is_that_of_its_closed_form() -> None:
     """One delay and an M/M/1 queue."""
-    result = run({"apply_time": "exponential(0.9ms)", "processing": None, "fsync": 0}, arrival_rate=1000, jobs=40_000)
+    own = {"apply_time": "exponential(0.9ms)", "processing": None, "fsync": 0}
+    result = run(own, arrival_rate=1000, jobs=40_000)
     assert result["db.lag_mean"] == pytest.approx(0.001 + 1 / (1 / 0.0009 - 500), rel=0.03)
 
 
