@@ -1,7 +1,5 @@
 """What each kind of plot puts into its figure: titles, scales, ticks, lines, marks and footnotes."""
 
-import pytest
-
 import distlab as dl
 import transcripts
 
@@ -34,7 +32,6 @@ def raft(**changes):
     return dl.run("consensus.raft", **settings | changes)
 
 
-@pytest.mark.former_defaults
 @transcripts.each_case(__file__)
 def test_session(case):
     transcripts.check(case, globals())

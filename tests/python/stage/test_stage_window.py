@@ -168,6 +168,7 @@ def test_the_chart_of_a_queue_outside_the_window_has_its_true_lengths():
     assert lengths[::9].tolist() == [snapshot(full, time)[0]["jobs", queue] for time in times[::9]]
 
 
+@pytest.mark.former_defaults
 def test_a_thinned_election_is_told_as_in_the_complete_recording():
     run = dl.run(RAFT, duration=20, faults="kind=crash, node=leader, at=9, lasts=2")
     thin = run.show()

@@ -216,39 +216,13 @@ static double ballot_time(const params *settings, const dlab_pool *pool)
            (dlab_takes_time(backoff) ? dlab_distribution_mean(backoff, pool) : 0);
 }
 
-static bool heartbeats_are_late(const dlab_paxos_params *config)
-{
-    return config->protocol == DLAB_PAXOS_MULTI && config->proposers > 1 &&
-           config->heartbeat_interval >= config->timeout;
-}
-
-/* Do processors and disks leave the timers a wide margin? Clients that wait for their replies have only so
- * many messages under way. */
-static bool costs_are_light(const params *settings, const dlab_pool *pool)
-{
-    enum { MARGIN = 10 };
-    if (!paxos_has_costs(settings)) return true;
-    const dlab_costs *costs = &settings->costs;
-    const dlab_clients *clients = &settings->clients.basic;
-    if (clients->client_rate > 0 || isfinite(costs->node_bandwidth) || isfinite(costs->fsync_bytes))
-        return false;
-    const double processing =
-        dlab_takes_time(&costs->processing) ? dlab_distribution_mean(&costs->processing, pool) : 0;
-    const double fsync =
-        dlab_takes_time(&settings->fsync) ? dlab_distribution_mean(&settings->fsync, pool) : 0;
-    const double round = (double)(2 * paxos_server_count(settings) + 3) * processing;
-    const double wait = (double)dlab_client_count(clients) * round + 2 * fsync;
-    return MARGIN * round < settings->paxos.heartbeat_interval &&
-           MARGIN * wait < fmin(settings->paxos.timeout, settings->clients.retry_timeout);
-}
-
 /* Is progress expected? Single-decree proposers may duel indefinitely. The other protocols make progress if
  * timeouts exceed round trips and heartbeat intervals, and clients try another proposer before giving up. */
 static bool expects_progress(const params *settings, const dlab_pool *pool)
 {
     const dlab_paxos_params protocol = paxos_protocol_of(settings);
-    return settings->paxos.protocol != DLAB_PAXOS_SINGLE && !heartbeats_are_late(&protocol) &&
-           costs_are_light(settings, pool) &&
+    return settings->paxos.protocol != DLAB_PAXOS_SINGLE && !paxos_heartbeats_are_late(&protocol) &&
+           paxos_costs_are_light(settings, pool) &&
            settings->clients.retry_timeout < settings->clients.basic.op_timeout &&
            2 * dlab_distribution_mean(&settings->trial.network.delay, pool) < settings->paxos.timeout;
 }
@@ -419,7 +393,7 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *warn
                         "timeout = %g s is not above a round trip of %g s: proposers give up before the "
                         "replies come",
                         config.timeout, round_trip);
-    if (heartbeats_are_late(&config))
+    if (paxos_heartbeats_are_late(&config))
         dlab_warn_about(
             warnings, DLAB_WARNING_SETTING, "heartbeat_interval",
             "heartbeat_interval = %g s is not below timeout = %g s: no proposer can stay the leader",

@@ -64,4 +64,30 @@ static inline int64_t paxos_server_count(const dlab_paxos_settings *settings)
                                         : settings->paxos.proposers + settings->paxos.acceptors;
 }
 
+static inline bool paxos_heartbeats_are_late(const dlab_paxos_params *config)
+{
+    return config->protocol == DLAB_PAXOS_MULTI && config->proposers > 1 &&
+           config->heartbeat_interval >= config->timeout;
+}
+
+/* Do processors and disks leave the timers a wide margin? Clients that wait for their replies have only so
+ * many messages under way. */
+static inline bool paxos_costs_are_light(const params *settings, const dlab_pool *pool)
+{
+    enum { MARGIN = 10 };
+    if (!paxos_has_costs(settings)) return true;
+    const dlab_costs *costs = &settings->costs;
+    const dlab_clients *clients = &settings->clients.basic;
+    if (clients->client_rate > 0 || isfinite(costs->node_bandwidth) || isfinite(costs->fsync_bytes))
+        return false;
+    const double processing =
+        dlab_takes_time(&costs->processing) ? dlab_distribution_mean(&costs->processing, pool) : 0;
+    const double fsync =
+        dlab_takes_time(&settings->fsync) ? dlab_distribution_mean(&settings->fsync, pool) : 0;
+    const double round = (double)(2 * paxos_server_count(settings) + 3) * processing;
+    const double wait = (double)dlab_client_count(clients) * round + 2 * fsync;
+    return MARGIN * round < settings->paxos.heartbeat_interval &&
+           MARGIN * wait < fmin(settings->paxos.timeout, settings->clients.retry_timeout);
+}
+
 #endif
