@@ -72,7 +72,7 @@ static inline bool paxos_heartbeats_are_late(const dlab_paxos_params *config)
 
 /* Do processors and disks leave the timers a wide margin? Clients that wait for their replies have only so
  * many messages under way. */
-static inline bool paxos_costs_are_light(const params *settings, const dlab_pool *pool)
+static inline bool paxos_costs_are_light(const dlab_paxos_settings *settings, const dlab_pool *pool)
 {
     enum { MARGIN = 10 };
     if (!paxos_has_costs(settings)) return true;
