@@ -89,6 +89,8 @@ def test_equal_settings_give_equal_latencies_in_every_host(store: str, delay: fl
         (RAFT, {"delay": 0.1}, {"election_timeout": 1, "retry_timeout": 0.5}),
         (RAFT, {"delay": 0.1, "election_timeout": 0.15}, {"election_timeout": 0.15}),
         (RAFT, {"cas_fraction": 0.5}, {"read_fraction": 0.45}),
+        (RAFT, {"faults": "kind=crash, node=3, at=0.1"}, {"nodes": 5}),
+        (LEADERLESS, {"faults": "kind=crash, node=5, at=0.1"}, {"nodes": 6}),
         (PAXOS, {"proposers": 3}, {"protocol": "single", "fsync": None}),
         (PAXOS, {"acceptors": 3, "lease": 1}, {"protocol": "multi", "nodes": None}),
         (PAXOS, {"phase1_quorum": 4, "phase2_quorum": 2}, {"nodes": 5}),

@@ -9,6 +9,7 @@
 #include "engine/sim/faults_plan.h"
 
 #include "engine/frame/load_changes.h"
+#include "engine/sim/store_fields.h"
 
 const char *const dlab_fault_names[] = {
 #define X(code, name) name,
@@ -227,6 +228,19 @@ bool dlab_faults_has(dlab_ref plan, const dlab_pool *pool, uint32_t kinds)
     for (uint32_t k = plan.first; k < plan.first + plan.count; k++)
         if ((kinds >> rows[k].kind & 1u) != 0) return true;
     return false;
+}
+
+int64_t dlab_store_nodes_named(dlab_ref plan, const dlab_pool *pool)
+{
+    if (plan.count == 0 || plan.table >= pool->count) return 0;
+    const dlab_fault_row *rows = pool->tables[plan.table].rows;
+    int64_t nodes = 0;
+    for (uint32_t k = plan.first; k < plan.first + plan.count; k++) {
+        if (rows[k].node >= nodes) nodes = rows[k].node + 1;
+        if (rows[k].peer >= nodes) nodes = rows[k].peer + 1;
+        while (rows[k].members > 0 && nodes < 62 && rows[k].members >> nodes != 0) nodes++;
+    }
+    return nodes;
 }
 
 bool dlab_faults_lose_disks(dlab_ref plan, const dlab_pool *pool)

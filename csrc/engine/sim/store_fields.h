@@ -13,4 +13,7 @@
 extern const dlab_field dlab_store_cost_fields[], dlab_store_network_fields[], dlab_store_trial_fields[];
 extern const dlab_field dlab_store_client_fields[], dlab_store_retrying_client_fields[];
 
+/* Return how many nodes a plan of faults needs: one more than the highest number that it names, or 0. */
+int64_t dlab_store_nodes_named(dlab_ref plan, const dlab_pool *pool);
+
 #endif

@@ -73,7 +73,8 @@ static const dlab_field client_fields[] = {
 static const dlab_field param_fields[] = {
     DLAB_FIELD(params, nodes, .dflt = DLAB_STORE_NODES, .min = 1, .max = DLAB_RAFT_SERVERS_MAX, .low = 3,
                .high = 9, .group = "Cluster", .label = "Voting servers",
-               .doc = "Number of servers that vote at the start."),
+               .doc = "Number of servers that vote at the start. The default grows to the next odd number "
+                      "that includes every server named in faults."),
     DLAB_FIELD(params, outsiders, .dflt = 0, .min = 0, .max = DLAB_RAFT_SERVERS_MAX - 1, .low = 0, .high = 4,
                .label = "Servers that can join",
                .doc =
@@ -387,6 +388,9 @@ static int fit_terms(params *p, const dlab_demand *demand, dlab_error *err)
 static void set_dependent(void *params_, const dlab_pool *pool, dlab_terms terms)
 {
     params *p = params_;
+    const int64_t voters = dlab_store_nodes_named(p->trial.faults, pool) - p->outsiders;
+    if (!dlab_terms_has_chosen(&terms, "nodes") && voters > p->nodes && voters < DLAB_RAFT_SERVERS_MAX)
+        p->nodes = voters | 1; /* an even number tolerates no more failures than the odd one below it */
     const dlab_raft_surroundings surroundings = surroundings_of(p, NULL);
     terms.timeout = p->clients.basic.op_timeout;
     terms.round_trip =
@@ -424,7 +428,7 @@ static const dlab_adapter adapter = {
     .takes_reads = true,
     .fit = fit,
     .traits = state_traits,
-    .dependent = DLAB_RAFT_DEPENDENT " retry_timeout read_fraction",
+    .dependent = DLAB_RAFT_DEPENDENT " nodes retry_timeout read_fraction",
     .set_dependent = set_dependent,
 };
 

@@ -70,7 +70,8 @@ static const dlab_field param_fields[] = {
     DLAB_FIELD(params, nodes, .dflt = DLAB_STORE_NODES, .min = 1,
                .max = DLAB_LEADERLESS_QUORUM_KV_SERVERS_MAX, .low = 3, .high = 12, .group = "Store",
                .doc = "Number of servers. Each stores some of the keys and coordinates operations. The "
-                      "default grows to n, and with sloppy to twice that."),
+                      "default grows to n, with sloppy to twice that, and to include every server named in "
+                      "faults."),
     DLAB_GROUP(params, store, dlab_leaderless_quorum_kv_fields),
     DLAB_GROUP(params, clients, dlab_store_client_fields),
     DLAB_GROUP(params, client_driver, driver_fields, .when = "clients != 0"),
@@ -372,7 +373,9 @@ static int fit(void *params_, const dlab_demand *demand, dlab_error *err)
 static void set_dependent(void *params_, const dlab_pool *pool, dlab_terms terms)
 {
     params *p = params_;
-    const int64_t needed = p->store.sloppy ? 2 * p->store.n : p->store.n; /* a stand-in for each replica */
+    int64_t needed = p->store.sloppy ? 2 * p->store.n : p->store.n; /* a stand-in for each replica */
+    const int64_t named = dlab_store_nodes_named(p->trial.faults, pool);
+    if (named > needed && named <= DLAB_LEADERLESS_QUORUM_KV_SERVERS_MAX) needed = named;
     if (!dlab_terms_has_chosen(&terms, "nodes") && needed > p->nodes) p->nodes = needed;
     terms.nodes = p->nodes;
     terms.timeout = p->clients.op_timeout;
