@@ -73,7 +73,7 @@ def test_idle_values_of_a_preset_are_accepted_in_a_design_and_in_a_component(nam
 
 
 def test_an_idle_setting_beside_a_setup_of_a_preset_is_refused():
-    topology = {"api": {"calls": "db"}, "db": {"model": dl.setup(dl.preset("cassandra"))}}
+    topology = {"api": {"calls": "db"}, "db": {"model": dl.setup(dl.preset("cassandra"), fsync=0)}}
     with pytest.raises(ValueError, match="db.fsync_bytes has no effect"):
         dl.run("services.graph", topology=topology, jobs=100, **{"db.fsync_bytes": 4096})
 

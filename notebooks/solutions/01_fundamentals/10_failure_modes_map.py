@@ -2,7 +2,9 @@
 
 import numpy as np
 
-from distlab.lesson.graders.bad_week import GRAPH, STORE, incident, shop, store
+from distlab.lesson.graders.bad_week import GRAPH, incident, shop, store
+
+STORE = "replication.leader_follower_store"
 
 # The first 30 s of each repetition, with three attempts and with one.
 loads = np.array(
