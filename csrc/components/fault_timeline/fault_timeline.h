@@ -51,7 +51,6 @@ typedef struct dlab_timeline_plan {
     const dlab_node_group *names; /* NULL: nodes have only numbers */
     int64_t until;                /* ns: all faults end then; 0: they go on */
     int64_t calm_from;            /* ns: no fault begins from then on, but each runs its course; 0: never */
-    bool pauses_must_end;         /* the run waits for paused work, so a pause needs a duration */
     const dlab_fault_row *more;   /* extra rows that the model adds; ignored if `faults` is empty */
     size_t more_count;
 } dlab_timeline_plan;

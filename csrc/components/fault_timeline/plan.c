@@ -166,19 +166,6 @@ void dlab_timeline_reach(dlab_fault_timeline *timeline, int64_t time)
     }
 }
 
-/* Fail if the plan has a pause without a duration. */
-static int check_pauses(dlab_ref faults, dlab_ctx *ctx)
-{
-    for (uint32_t k = 0; k < faults.count; k++) {
-        const dlab_fault_row *row = plan_row(faults, ctx->pool, k);
-        if (row->kind == DLAB_FAULT_PAUSE && row->duration.kind < 0)
-            return dlab_fail(
-                &ctx->err, DLAB_EINVAL,
-                "row %u of table 'faults': a pause needs a duration, or its work would never end", k);
-    }
-    return DLAB_OK;
-}
-
 /* Queue the beginning or end of a fault, unless it would begin in the calm. A repair still comes then. */
 static int queue_change(void *self, int64_t time, bool ends, uint32_t node, size_t process)
 {
@@ -219,9 +206,7 @@ int dlab_timeline_open(dlab_fault_timeline **result, const dlab_timeline_plan *p
 {
     *result = NULL;
     if (plan->faults.count == 0) return DLAB_OK;
-    if (dlab_timeline_check(plan->faults, plan->nodes, ctx->pool, &ctx->err) ||
-        (plan->pauses_must_end && check_pauses(plan->faults, ctx)))
-        return ctx->err.code;
+    if (dlab_timeline_check(plan->faults, plan->nodes, ctx->pool, &ctx->err)) return ctx->err.code;
     dlab_fault_timeline *timeline = dlab_alloc(ctx, 1, sizeof *timeline);
     if (timeline == NULL) return ctx->err.code;
     *timeline = (dlab_fault_timeline){ .queue.ctx = ctx,

@@ -326,17 +326,6 @@ static int heal(dlab_trial *t, demand *d, bool *stuck)
     return end;
 }
 
-/* Would an end of all faults change anything now? */
-static bool is_disturbed(const dlab_trial *t)
-{
-    const dlab_world *w = &t->world;
-    for (size_t k = 0; k < w->faults.count; k++)
-        if (w->faults.processes[k].active) return true;
-    for (uint32_t server = 0; server < t->servers; server++)
-        if (w->nodes[server].status != DLAB_NODE_UP) return true;
-    return false;
-}
-
 /* Run the phases after `duration`. Faults are not lifted for the sake of open requests, so under faults these
  * are followed first. Otherwise they mostly end within heal_time. Returns as run_until does. */
 static int follow_and_heal(demand *d, dlab_trial_muting *muting, bool *stuck)
@@ -344,7 +333,7 @@ static int follow_and_heal(demand *d, dlab_trial_muting *muting, bool *stuck)
     dlab_trial *t = d->trial;
     const dlab_trial_params *p = t->params;
     const bool follows_first =
-        !measures_healing(p) && (p->heal_time == 0 || t->heals_last || is_disturbed(t));
+        !measures_healing(p) && (p->heal_time == 0 || t->heals_last || dlab_trial_is_disturbed(t));
     int end = follows_first ? dlab_trial_follow_requests(t, muting) : 0;
     const bool heals = end == 0 && t->world.broken < 0 && (p->heal_time > 0 || t->lacking != NULL);
     if (heals && p->heal_time == 0 && !muting->is_on && dlab_trial_mute_following(t, muting)) return -1;

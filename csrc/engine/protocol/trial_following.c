@@ -3,8 +3,8 @@
 
 #include <string.h>
 
-#include "engine/frame/following.h"
 #include "engine/protocol/open_load.h"
+#include "engine/sim/patience.h"
 #include "engine/sim/world_internal.h"
 
 /* A request's messages and retries are assumed to take at most this many mean delays. */
@@ -37,7 +37,7 @@ void dlab_trial_unmute(dlab_trial *trial, dlab_trial_muting *muting, bool keeps_
 
 static bool takes_outcomes(const dlab_table *table)
 {
-    return table->columns == dlab_client_event_columns || strcmp(table->columns[0].name, "time") != 0;
+    return table->columns == dlab_client_event_columns || (table->keys > 0 && !table->series);
 }
 
 int dlab_trial_mute_following(dlab_trial *trial, dlab_trial_muting *muting)
@@ -91,6 +91,16 @@ static int fail_open_requests(dlab_trial *trial)
 
 /* --- Following */
 
+bool dlab_trial_is_disturbed(const dlab_trial *trial)
+{
+    const dlab_world *world = &trial->world;
+    for (size_t k = 0; k < world->faults.count; k++)
+        if (world->faults.processes[k].active) return true;
+    for (uint32_t server = 0; server < trial->servers; server++)
+        if (world->nodes[server].status != DLAB_NODE_UP) return true;
+    return false;
+}
+
 typedef struct follower {
     dlab_trial *trial;
     uint64_t (*count_open)(dlab_trial *trial);
@@ -131,10 +141,9 @@ static int follow(follower *self, dlab_trial_muting *muting)
     dlab_world *world = &trial->world;
     const dlab_client_watch *watch = &trial->watch;
     const dlab_world_stop stop = { trial->params->stop_on_violation, after_event, self, NULL };
-    dlab_following following =
-        dlab_following_begin((dlab_following_terms){ .arrivals_end_ns = dlab_world_now(world),
-                                                     .faults_end_ns = dlab_faults_last_end(&world->faults),
-                                                     .longest_wait = longest_wait(trial) });
+    dlab_following_terms terms = dlab_terms_of(dlab_world_now(world), longest_wait(trial), INFINITY);
+    dlab_terms_allow_for_faults(&terms, &world->faults);
+    dlab_following following = dlab_following_begin(terms);
     for (;;) {
         const uint64_t open = self->count_open(trial);
         if (open == 0) return 0;

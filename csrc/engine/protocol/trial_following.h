@@ -21,7 +21,7 @@ typedef struct dlab_trial_muting {
 /* Stop the scene and all tables but `kept`, a bit for each. The trace goes on in a copy of its ring. */
 int dlab_trial_mute(dlab_trial *trial, dlab_trial_muting *muting, uint32_t kept);
 
-/* The same, keeping the history and the tables without a time. They get the outcomes of followed requests. */
+/* The same, keeping the history and the totals by key. They get the outcomes of followed requests. */
 int dlab_trial_mute_following(dlab_trial *trial, dlab_trial_muting *muting);
 
 /* Undo either. The copy of the trace is dropped unless `keeps_trace`. */
@@ -33,6 +33,9 @@ bool dlab_trial_has_open_requests(dlab_trial *trial);
 
 /* Let the standard clients begin no further operation, for a model that has to wait long for its own work. */
 void dlab_trial_clients_stop(dlab_trial *trial);
+
+/* Would an end of all faults change anything now? */
+bool dlab_trial_is_disturbed(const dlab_trial *trial);
 
 /* Run until no measured request and none of the model's `open` work is left. No fault begins meanwhile, and
  * those under way last as long as their rows say. Requests that are left count as failed, because only their

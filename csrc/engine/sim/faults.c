@@ -393,16 +393,6 @@ void dlab_faults_stop(dlab_faults *f)
     f->healed = true;
 }
 
-int64_t dlab_faults_last_end(const dlab_faults *f)
-{
-    int64_t last = 0;
-    for (size_t k = 0; k < f->count; k++) {
-        const dlab_fault *fault = &f->processes[k];
-        if (fault->active && fault->ends_at != INT64_MAX && fault->ends_at > last) last = fault->ends_at;
-    }
-    return last;
-}
-
 int dlab_faults_heal(dlab_faults *f)
 {
     dlab_faults_stop(f);

@@ -27,7 +27,8 @@ dlab_following_terms dlab_terms_of(int64_t arrivals_end_ns, double longest_wait,
 void dlab_terms_allow_for_faults(dlab_following_terms *terms, const dlab_faults *faults)
 {
     double slowness = 1, longest_fault = 0;
-    for (const dlab_fault_row *row = faults->rows; row < faults->rows + faults->row_count; row++) {
+    const size_t rows_in_force = faults->healed ? 0 : faults->row_count;
+    for (const dlab_fault_row *row = faults->rows; row < faults->rows + rows_in_force; row++) {
         const bool is_ahead = row->time >= dlab_seconds(terms->arrivals_end_ns);
         if (row->kind == DLAB_FAULT_REPAIR && is_ahead && dlab_ns(row->time) > terms->faults_end_ns)
             terms->faults_end_ns = dlab_ns(row->time);
@@ -54,14 +55,6 @@ bool dlab_faults_continues(const dlab_faults *faults, size_t k)
 static bool stops_for_good(const dlab_fault_row *row)
 {
     return (row->kind == DLAB_FAULT_CRASH || row->kind == DLAB_FAULT_PAUSE) && row->duration.kind < 0;
-}
-
-bool dlab_faults_stop_for_good(dlab_ref plan, const dlab_pool *pool)
-{
-    for (uint32_t k = 0; k < plan.count; k++)
-        if (stops_for_good((const dlab_fault_row *)pool->tables[plan.table].rows + plan.first + k))
-            return true;
-    return false;
 }
 
 int64_t dlab_faults_give_up_at(const dlab_faults *faults, int64_t since_ns)

@@ -18,9 +18,6 @@ void dlab_terms_allow_for_faults(dlab_following_terms *terms, const dlab_faults 
  * begin after its arrivals still has to make these calls. */
 bool dlab_faults_continues(const dlab_faults *faults, size_t k);
 
-/* Does a plan crash or pause a node without a duration? */
-bool dlab_faults_stop_for_good(dlab_ref plan, const dlab_pool *pool);
-
 /* For a model without timers of its own: the time in ns after which work that has made no progress since
  * `since_ns` is unanswered. It is INT64_MAX if every crash and pause of the plan has an end. */
 int64_t dlab_faults_give_up_at(const dlab_faults *faults, int64_t since_ns);

@@ -218,9 +218,6 @@ int dlab_faults_end(dlab_faults *f, size_t k);
 /* Begin nothing more. The faults under way last as long as their rows say. */
 void dlab_faults_stop(dlab_faults *f);
 
-/* When the last fault under way that has an end is over, in ns; 0 if there is none. */
-int64_t dlab_faults_last_end(const dlab_faults *f);
-
 /* End everything now and begin nothing more: the second phase of a run, which demands progress. */
 int dlab_faults_heal(dlab_faults *f);
 

@@ -281,9 +281,6 @@ static void plans_that_do_not_fit_are_refused(void **state)
     expect_refusal(&l, "no disks");
     l.plan.kinds = 1u << DLAB_FAULT_SLOW;
     expect_refusal(&l, "knows no crash");
-    l.rows[0] = row_of(DLAB_FAULT_PAUSE, 0, 5, -1);
-    l.plan.pauses_must_end = true;
-    expect_refusal(&l, "needs a duration");
 }
 
 /* Read a drawn plan that needs several blocks of the arena, with request number `fail_at` refused. Each

@@ -98,11 +98,14 @@ static int64_t plan_step(inbox_component *x, served_delivery *w, int64_t from, i
     dlab_event e = { dlab_later(from, work_ns), looks_up ? LOOKUP : STEP, w->d.command, (uintptr_t)w, 0 };
     if (s->timeline != NULL) {
         e.time = dlab_timeline_attempt(s->timeline, w->node, from, work_ns).end;
-        const int64_t crash = dlab_timeline_next_crash(s->timeline, w->node, w->arrived_at, e.time);
+        const int64_t until =
+            e.time < DLAB_TIME_MAX ? e.time : dlab_timeline_give_up_at(s->timeline, time_now(x));
+        const int64_t crash = dlab_timeline_next_crash(s->timeline, w->node, w->arrived_at, until);
         if (crash <= e.time) {
             e.kind = INTERRUPT;
             e.time = crash > time_now(x) ? crash : time_now(x);
         }
+        if (e.time == DLAB_TIME_MAX) return e.time; /* it waits for an instance that is paused for good */
     }
     (void)dlab_schedule_inline(&s->scheduler, e.time, e.kind, e.node, e.a, e.b,
                                e.kind == INTERRUPT ? STEP : e.kind);
@@ -410,6 +413,7 @@ const dlab_adapter dlab_idempotent_consumer_adapter = {
     .replaced = "commands arrival_rate accounts key_reuse delay duplicate concurrent_share duplicate_delay "
                 "reorder reorder_delay duration",
     .replaced_by_calls = "service",
+    .unmeasured = "unanswered",
     .makes_calls = true,
     .fit = fit_consumer,
 };

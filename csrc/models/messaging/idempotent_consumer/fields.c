@@ -80,9 +80,7 @@ const dlab_field dlab_idempotent_consumer_fields[] = {
                DLAB_PLAN_FIELD(
                    "Crashes, pauses and slowness of the two instances of the consumer, nodes 0 and 1. They "
                    "take turns with the commands, and a duplicate goes to the other one. A crash interrupts "
-                   "all deliveries of its instance. No fault begins after the last command. If a crash or "
-                   "pause has no "
-                   "duration, all faults end then.")),
+                   "all deliveries of its instance. No fault begins after the last command.")),
     DLAB_FIELD(fields_params, interval, DLAB_INTERVAL, .dflt = 0.2, .low = 0.01, .high = 60,
                .group = "Series"),
     DLAB_END,
@@ -100,6 +98,8 @@ const dlab_field dlab_idempotent_consumer_metric_fields[] = {
     DLAB_FIELD(fields_metrics, lost, DLAB_COUNTED, .label = "Lost commands",
                .doc = "Number of commands acknowledged without an effect, an error or a later balance that "
                       "includes them."),
+    DLAB_FIELD(fields_metrics, unanswered, DLAB_MEASURED_SHARE, .label = "Unanswered requests",
+               .doc = "Share of commands that are never acknowledged, because an instance is down for good."),
     DLAB_FIELD(fields_metrics, mismatches, DLAB_COUNTED, .label = "Payload mismatches",
                .doc = "Commands rejected because their key was stored with another payload."),
     DLAB_FIELD(fields_metrics, balance, DLAB_COUNTED, .label = "Sum of final balances",

@@ -76,7 +76,7 @@ typedef struct dlab_idempotent_consumer_params {
 } dlab_idempotent_consumer_params;
 
 typedef struct dlab_idempotent_consumer_metrics {
-    dlab_ratio missed_duplicates, false_drops, wrong_accounts, newer_reads;
+    dlab_ratio missed_duplicates, false_drops, wrong_accounts, newer_reads, unanswered;
     int64_t deliveries, double_effects, lost, mismatches, evicted_keys, balance, ledger_error;
     double memory;
     dlab_histogram added_latency;

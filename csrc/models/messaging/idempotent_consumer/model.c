@@ -167,8 +167,9 @@ static const dlab_when varying[] = {
     DLAB_WHEN("false_drops mismatches", DROPS),
     DLAB_WHEN("mismatches", "compare_payload"),
     DLAB_WHEN("lost", LOSES),
+    DLAB_WHEN("unanswered", "faults"),
     DLAB_WHEN("balance ledger_error wrong_accounts",
-              "operation = set|fetch or " LOSES " or (" RUNS_TWICE ")"),
+              "operation = set|fetch or faults or " LOSES " or (" RUNS_TWICE ")"),
     DLAB_WHEN("evicted_keys", "store = cuckoo"),
     DLAB_WHEN_END,
 };
@@ -185,6 +186,10 @@ const dlab_model dlab_messaging_idempotent_consumer = {
     .varying = varying,
     .transients = DLAB_WHENS(DLAB_WHEN("added_latency", "duplicate or reorder or crash_probability")),
     .guarantees = guarantees,
+    .omissions = DLAB_OMISSIONS({ .times = "added_latency",
+                                  .share = "unanswered",
+                                  .what = "commands are never acknowledged",
+                                  .counted = "the others" }),
     .failures = "violations lost double_effects wrong_accounts false_drops mismatches",
     .title = "A consumer that must apply each command once",
     .doc = "Deposits arrive twice, late or at two workers at once, and workers crash between their steps. "

@@ -1,10 +1,10 @@
 /* The consumer in simulated time. Every delivery has its own worker, and a step takes effect when its time
- * has passed. A run ends when all deliveries are acknowledged. See idempotent_consumer.h. */
+ * has passed. A run ends when all deliveries are acknowledged, or wait for an instance that is down for
+ * good. See idempotent_consumer.h. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "engine/frame/load_changes.h"
-#include "engine/sim/patience.h"
 #include "models/messaging/idempotent_consumer/internal.h"
 
 enum { EVICTION_STEPS = 20, WORDS_PER_STEP = 512 };
@@ -37,7 +37,8 @@ static int64_t proceed(simulation *s, delivery d, int64_t from)
     if (dlab_recording(s->ctx)) {
         /* A paused instance can crash before it resumes, which ends the step before it would begin. */
         const int64_t resumes = dlab_timeline_done(s->timeline, node_of(d), from, 0);
-        dlab_inbox_show_work(shown(s, d, resumes < end ? resumes : end), parts);
+        const int64_t begins = resumes < end ? resumes : end;
+        if (begins < DLAB_TIME_MAX) dlab_inbox_show_work(shown(s, d, begins), parts);
     }
     return end;
 }
@@ -268,8 +269,8 @@ static void audit(const simulation *s)
         m->missed_duplicates.num += l->passes - (l->passes > 0);
         m->double_effects += l->effects - (l->effects > 0);
         m->mismatches += l->rejected && l->passes == 0;
-        if (!dlab_idempotent_consumer_lost(p, l, &s->accounts[c->account])) continue;
-        if (s->ctx->port != NULL && !c->acknowledged) continue; /* its caller knows */
+        dlab_ratio_add(&m->unanswered, !c->acknowledged, 1);
+        if (!c->acknowledged || !dlab_idempotent_consumer_lost(p, l, &s->accounts[c->account])) continue;
         m->lost++;
         if (guarantees_no_loss(s->intended)) dlab_break(&m->invariants, CONSUMER_NOTHING_LOST);
     }
@@ -286,7 +287,9 @@ static void simulate(simulation *s)
 {
     dlab_ctx *ctx = s->ctx;
     send(s, 0, 0);
-    for (dlab_event e; !ctx->err.code && !dlab_step(ctx, 1) && dlab_next(&s->scheduler, DLAB_TIME_MAX, &e);) {
+    /* A step of an instance that is down for good would end at DLAB_TIME_MAX. */
+    const int64_t end = s->timeline != NULL ? DLAB_TIME_MAX - 1 : DLAB_TIME_MAX;
+    for (dlab_event e; !ctx->err.code && !dlab_step(ctx, 1) && dlab_next(&s->scheduler, end, &e);) {
         if (s->intervals.end < INT64_MAX) dlab_inbox_advance_series(s, e.time);
         if (e.kind == SEND) send(s, e.node, e.time);
         else if (e.kind == FORGET) dlab_inbox_forget(s, e.node, e.time);
@@ -303,16 +306,11 @@ int dlab_idempotent_consumer_run(const dlab_idempotent_consumer_params *p,
     if (dlab_recording(ctx)) dlab_inbox_show_nodes(ctx->scene, p->operation == CONSUMER_FETCH);
     const double span = dlab_load_time_of(p->faults, ctx->pool, (double)p->commands / p->arrival_rate);
     const dlab_node_group nodes[] = { { "consumer", CONSUMER_NODES }, { NULL, 0 } };
-    const int64_t end = ctx->port == NULL ? dlab_timeline_until(span) : 0;
-    /* The ledger is checked against all commands, so the consumers have to return. */
-    const bool must_heal = dlab_faults_stop_for_good(p->faults, ctx->pool);
     const dlab_timeline_plan plan = { .faults = p->faults,
                                       .nodes = CONSUMER_NODES,
                                       .kinds = DLAB_KINDS_NODE,
                                       .names = nodes,
-                                      .until = must_heal ? end : 0,
-                                      .calm_from = end,
-                                      .pauses_must_end = ctx->port != NULL };
+                                      .calm_from = ctx->port == NULL ? dlab_timeline_until(span) : 0 };
     if (!dlab_scheduler_open(&s.scheduler, ctx->arena.memory, &ctx->err) &&
         !dlab_intervals_open(&s.intervals, ctx, CONSUMER_SERIES_TABLE, p->interval, &s.sample, 1) &&
         !dlab_timeline_open(&s.timeline, &plan, ctx)) {

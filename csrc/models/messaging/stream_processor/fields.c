@@ -109,8 +109,7 @@ const dlab_field dlab_stream_fields[] = {
     P(faults,
       DLAB_PLAN_FIELD(
           "Crashes, pauses and slowness of the job, which is node 0. After a crash it restores its last "
-          "checkpoint. No fault begins after `duration`. If a crash or pause has no duration, all faults "
-          "end then.")),
+          "checkpoint. No fault begins after `duration`.")),
     P(interval, DLAB_INTERVAL, .dflt = 2, .low = 0.1, .high = 60, .group = "Series"),
     DLAB_END,
 };
@@ -149,6 +148,8 @@ const dlab_field dlab_stream_metric_fields[] = {
       .doc =
           "Time from the end of a window, or from the event that caused a result, until the result is first "
           "visible. Results of the final flush do not count."),
+    M(unanswered, DLAB_MEASURED_SHARE, .label = "Unanswered requests",
+      .doc = "Share of the events that the job never reads, because it is down for good."),
     M(events_read, DLAB_COUNTED, .label = "Events in the log", .doc = "Number of events in the log."),
     M(results, DLAB_COUNTED, .label = "Results written",
       .doc = "Results inserted into the sink, including revisions."),
@@ -178,7 +179,7 @@ const dlab_field dlab_stream_metric_fields[] = {
     M(shuffled_bytes, SIZE, .label = "Shuffled data", .doc = "Bytes sent through the shuffle."),
     M(crashes, DLAB_COUNTED, .doc = "Number of crashes of the job."),
     M(recovery_time, .unit = "s", FACTOR, .label = "Mean recovery time",
-      .doc = "Mean time from a crash until the job reads again."),
+      .doc = "Mean time from a crash until the job reads again; NaN if it never does."),
     M(restored_bytes, SIZE, .label = "Mean size of restored state",
       .doc = "Mean size of the state that is restored after a crash."),
     M(events_replayed, DLAB_COUNTED, .doc = "Events that were read again after crashes."),
@@ -262,7 +263,7 @@ const dlab_table dlab_stream_tables[] = {
     DLAB_ROWS(timeline, "Watermark and state at 200 equally spaced times."),
     DLAB_ROWS(funnel, "The steps of the funnel, as the job sees them and as they are."),
     { .name = "series",
-      .doc = "Input, output and backlog over time.",
+      .doc = "Input, output and backlog over time, until `duration`.",
       .columns = series_columns,
       .row_size = sizeof(series_row),
       .series = true },

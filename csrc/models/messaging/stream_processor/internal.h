@@ -150,7 +150,7 @@ typedef struct dlab_stream_job {
     dlab_stream_timers timers;
     uint32_t epoch;
     int64_t changed; /* number of entries changed since the last checkpoint */
-    bool can_crash;
+    bool can_crash, is_down_for_good;
 
     int64_t now, written; /* written: the highest sequence number that has reached the sink */
     DLAB_TYPED_ROWS(dlab_stream_change) pending;

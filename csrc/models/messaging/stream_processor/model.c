@@ -168,6 +168,7 @@ static const dlab_guarantee guarantees[] = {
 static const dlab_when varying[] = {
     DLAB_WHEN_ALWAYS("results state_entries"),
     DLAB_WHEN("crashes", "crash_rate or faults"),
+    DLAB_WHEN("unanswered", "faults"),
     DLAB_WHEN("events_replayed duplicates", CRASHES),
     DLAB_WHEN("duplicates", "sink = plain or bug != none"),
     DLAB_WHEN("mismatches", CRASHES " or state_limit or bug != none"),
@@ -189,6 +190,10 @@ const dlab_model dlab_messaging_stream_processor = {
     .conditions = conditions,
     .varying = varying,
     .guarantees = guarantees,
+    .omissions = DLAB_OMISSIONS({ .times = "latency",
+                                  .share = "unanswered",
+                                  .what = "events are never read",
+                                  .counted = "the results that appear" }),
     .failures = "violations mismatches duplicates wrong_fraction dropped_fraction results_withheld",
     .title = "Windows, watermarks and joins in event time",
     .doc = "A job reads events that arrive out of order from a partitioned log. It counts them in tumbling, "

@@ -78,15 +78,15 @@ static void describe_events(dlab_stream_job *j)
         m->windows_per_event = (dlab_ratio){ (double)c.windows, (double)j->log.count };
 }
 
-/* Compare the sink with the batch runs. Duplicates at a plain sink and evictions follow from the settings, so
- * they violate no invariant. */
+/* Compare the sink with the batch runs. Duplicates at a plain sink, evictions and the results that a job
+ * does not live to write follow from the settings, so they violate no invariant. */
 static void compare(dlab_stream_job *j)
 {
     dlab_stream_metrics *m = j->m;
     for (size_t k = 0; k < j->tally_capacity; k++) {
         const int32_t *count = j->tallies[k].count;
         m->mismatches += abs(count[STREAM_IN_SINK] - count[STREAM_IN_KEPT]);
-        if (count[STREAM_IN_ONCE] != count[STREAM_IN_KEPT] && j->at.evicted == 0)
+        if (count[STREAM_IN_ONCE] != count[STREAM_IN_KEPT] && j->at.evicted == 0 && !j->is_down_for_good)
             dlab_break(j->invariants, STREAM_EQUALS_BATCH);
         if (count[STREAM_IN_ALL] > 0)
             dlab_ratio_add(&m->wrong_fraction, count[STREAM_IN_SINK] != count[STREAM_IN_ALL], 1);

@@ -2,7 +2,6 @@
 #include <distlab/intervals.h>
 
 #include "engine/containers/bisect.h"
-#include "engine/sim/patience.h"
 #include "models/messaging/stream_processor/internal.h"
 
 enum { SAMPLES = 200, JOB_NODE = 0 };
@@ -59,13 +58,16 @@ static void fill_row(driver *d, int64_t time)
     d->results = j->m->results;
 }
 
-/* Write the rows of the timeline and of the series that are due. */
+/* Write the rows of the timeline and of the series that are due. Both end with the input. */
 static void observe(driver *d, int64_t time)
 {
     sample(d, time);
-    while (time >= d->intervals.end && d->j.status == DLAB_OK) {
-        fill_row(d, d->intervals.end - 1);
-        d->j.status = dlab_intervals_next(&d->intervals);
+    while (d->intervals.end != INT64_MAX && d->j.status == DLAB_OK) {
+        const int64_t end = d->intervals.end < d->j.duration ? d->intervals.end : d->j.duration;
+        if (time < end) break;
+        fill_row(d, end - 1);
+        d->j.status = dlab_intervals_close(&d->intervals, end);
+        if (end == d->j.duration) d->intervals.end = INT64_MAX;
     }
     if (d->intervals.end < d->next_sample) d->next_sample = d->intervals.end;
 }
@@ -116,11 +118,17 @@ static void crash(driver *d)
     if (j->bugs.separate_offset) j->at.offset = d->offset;
     j->pending.count = 0;
     const double bytes = (double)j->at.live * j->p->entry_size;
-    const int64_t restart = d->next_crash == d->next_outage
-                                ? dlab_timeline_done(d->timeline, JOB_NODE, j->now, 0) - j->now
-                                : dlab_sample_wait(&d->restart, &d->rng);
+    const int64_t up_at = dlab_timeline_done(d->timeline, JOB_NODE, j->now, 0);
+    const int64_t restart =
+        d->next_crash == d->next_outage ? up_at - j->now : dlab_sample_wait(&d->restart, &d->rng);
     const double down = fmin(1e8, dlab_seconds(restart) + bytes / j->p->restore_rate);
     j->m->crashes++;
+    if (up_at == DLAB_TIME_MAX) {
+        j->m->recovery_time = j->m->restored_bytes = NAN;
+        j->is_down_for_good = true;
+        if (dlab_recording(j->ctx)) dlab_stream_show_crash(j, STREAM_NEVER);
+        return;
+    }
     j->m->restored_bytes += bytes;
     j->m->recovery_time += down;
     d->down = true;
@@ -162,13 +170,17 @@ static void read_event(driver *d, int64_t done)
 static void simulate(driver *d)
 {
     dlab_stream_job *j = &d->j;
-    while (dlab_stream_charge(j, 1)) {
+    while (!j->is_down_for_good && dlab_stream_charge(j, 1)) {
         const bool more = j->at.offset < j->log.count;
         const int64_t there = more ? j->log.rows[j->at.offset].arrival + d->shuffle : j->duration;
         const int64_t done =
             dlab_timeline_done(d->timeline, JOB_NODE, there > j->now ? there : j->now, more ? d->service : 0);
         const int64_t next = done < d->next_crash ? done : d->next_crash;
-        if (d->next_offset_commit <= next) {
+        if (done == DLAB_TIME_MAX && d->next_crash == STREAM_NEVER) {
+            /* It is paused for good, and only a checkpoint can still come first. */
+            if (d->next_checkpoint < DLAB_TIME_MAX) checkpoint(d, 0);
+            j->is_down_for_good = true;
+        } else if (d->next_offset_commit <= next) {
             d->offset = j->at.offset;
             d->next_offset_commit = STREAM_NEVER;
         } else if (d->next_checkpoint < next) {
@@ -186,12 +198,14 @@ static void simulate(driver *d)
             break;
         }
     }
+    j->m->unanswered = (dlab_ratio){ (double)(j->log.count - d->furthest), (double)j->log.count };
+    if (j->is_down_for_good) {
+        move_to(d, j->duration);
+        return;
+    }
     if (j->p->final_flush) dlab_stream_advance(j, STREAM_NEVER);
     if (dlab_recording(j->ctx)) dlab_stream_show_state(j);
     checkpoint(d, 0);
-    if (j->status != DLAB_OK || d->intervals.end == INT64_MAX) return;
-    fill_row(d, j->now);
-    j->status = dlab_intervals_close(&d->intervals, j->now + 1);
 }
 
 static void find_funnel_ends(dlab_stream_job *j)
@@ -231,15 +245,11 @@ static void run_job(driver *d)
     dlab_stream(ctx, &d->rng, dlab_purpose_of("messaging.stream.crashes"), 0);
     if (j->status == DLAB_OK)
         j->status = dlab_intervals_open(&d->intervals, ctx, STREAM_SERIES_TABLE, j->p->interval, &d->row, 1);
-    /* The results are checked against the whole input, so the job has to return. */
-    const int64_t end = dlab_timeline_until(j->p->duration);
-    const bool must_heal = dlab_faults_stop_for_good(j->p->faults, ctx->pool);
     const dlab_timeline_plan plan = { .faults = j->p->faults,
                                       .nodes = 1,
                                       .kinds = DLAB_KINDS_NODE,
                                       .names = nodes,
-                                      .until = must_heal ? end : 0,
-                                      .calm_from = end };
+                                      .calm_from = dlab_timeline_until(j->p->duration) };
     if (j->status == DLAB_OK) j->status = dlab_timeline_open(&d->timeline, &plan, ctx);
     if (j->status != DLAB_OK) return;
     if (dlab_recording(ctx)) dlab_stream_show_open(j);

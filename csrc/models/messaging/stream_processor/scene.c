@@ -233,5 +233,5 @@ void dlab_stream_show_crash(dlab_stream_job *j, int64_t until)
     dlab_stream_show_state(j);
     dlab_scene_event(scene, j->now, JOB_ACTOR, DLAB_NOBODY, "crashes");
     dlab_scene_state(scene, j->now, JOB_ACTOR, "status=down");
-    dlab_scene_state(scene, until, JOB_ACTOR, "status=up");
+    if (until != STREAM_NEVER) dlab_scene_state(scene, until, JOB_ACTOR, "status=up");
 }

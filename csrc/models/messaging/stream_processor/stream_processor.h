@@ -84,7 +84,7 @@ typedef struct dlab_stream_options {
 } dlab_stream_options;
 
 typedef struct dlab_stream_metrics {
-    dlab_ratio dropped_fraction, behind_fraction, wrong_fraction, windows_per_event;
+    dlab_ratio dropped_fraction, behind_fraction, wrong_fraction, windows_per_event, unanswered;
     double count_error;
     dlab_histogram latency;
     int64_t events_read, results, retractions, results_withheld, mismatches;

@@ -143,6 +143,14 @@ def test_keeping_its_tables_changes_nothing():
     assert own(kept, "added_latency_mean") == own(plain, "added_latency_mean")
 
 
+@pytest.mark.parametrize("more", ["", "; kind=slow, node=inbox.0, amount=2, rate=1, duration=0.1s"])
+def test_an_instance_that_is_paused_for_good_answers_none_of_its_share(more):
+    faults = "kind=pause, node=inbox.0, at=0" + more
+    system = alone() + ", workers=100"
+    result = dl.run(GRAPH, topology=system, faults=faults, jobs=100, warmup_fraction=0, seed=1)
+    assert result.success_ratio == 0.5
+
+
 @pytest.mark.parametrize(
     ("system", "faults", "reason"),
     [
@@ -150,7 +158,6 @@ def test_keeping_its_tables_changes_nothing():
         (alone(operation="fetch"), None, "reads at the source"),
         (alone(duplicate=0.5), None, "leave out duplicate"),
         (before_store(service="1ms"), None, "leave out service"),
-        (alone(), "kind=pause, node=inbox.0, at=1s", "a pause needs a duration"),
     ],
 )
 def test_refusals(system, faults, reason):

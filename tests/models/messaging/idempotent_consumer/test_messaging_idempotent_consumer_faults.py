@@ -40,7 +40,18 @@ def test_a_pause_that_outlasts_the_lease_doubles_the_effect(pause, double):
     assert found.double_effects == double
 
 
-@pytest.mark.parametrize("faults", [STORM, "kind=crash, target=each, time=0.5"])
+@pytest.mark.parametrize(
+    ("fault", "applied"),
+    [("pause, node=each", 488), ("crash, node=each", 488), ("pause, node=0", 244 + 500)],
+)
+def test_commands_of_an_instance_that_is_down_for_good_are_unanswered(fault, applied):
+    """One is sent each millisecond, and takes 13 ms. Instance 0 gets every other one."""
+    found = run(commands=1000, duplicate=0, faults=f"kind={fault}, time=0.5005")
+    assert (found.balance, found.unanswered) == (applied, (1000 - applied) / 1000)
+    assert (found.lost, found.violations) == (0, 0)
+
+
+@pytest.mark.parametrize("faults", [STORM, "kind=crash, target=each, time=0.5, duration=100s"])
 def test_a_transaction_applies_each_command_once_under_faults(faults):
     found = run(commands=3000, duplicate=0.5, concurrent_share=0.5, faults=faults)
     assert (found.balance, found.violations) == (3000, 0)

@@ -39,7 +39,18 @@ def test_a_slow_job_reads_at_a_share_of_its_rate():
     assert series["throughput"][2:4] == pytest.approx(10, abs=0.2)
 
 
-@pytest.mark.parametrize("faults", [STORM, "kind=crash, node=0, time=15"])
+@pytest.mark.parametrize("kind", ["crash", "pause"])
+@pytest.mark.parametrize("sink", ["plain", "transactional"])
+def test_a_job_that_is_down_for_good_reads_and_writes_nothing_more(kind, sink):
+    found = run(faults=f"kind={kind}, node=0, time=25", sink=sink, keep=["events", "output", "series"])
+    assert found.unanswered == np.mean(found.table("events")["arrival_time"] > 25)
+    assert 0 < found.table("output")["time"].max() <= 25
+    assert found.wrong_fraction > 0.5 and found.violations == 0
+    last = found.table("series")[-1]
+    assert (last["time"], last["nodes_up"]) == (pytest.approx(58), 0)
+
+
+@pytest.mark.parametrize("faults", [STORM, "kind=crash, node=0, time=15, duration=100s"])
 @pytest.mark.parametrize("sink", ["transactional", "idempotent"])
 def test_the_sink_equals_the_batch_run_under_faults(faults, sink):
     found = run(faults=faults, sink=sink)
