@@ -31,12 +31,7 @@ def test_the_example_is_no_flat_line(name):
         assert np.isfinite(found["low"][drawn]).all() and np.isfinite(found["high"][drawn]).all(), found
 
 
-NO_WARMUP = pytest.mark.xfail(strict=True, reason="it has no warm-up, so its first quarter is 4 % too fast")
-
-
-@pytest.mark.parametrize(
-    "name", [pytest.param(name, marks=NO_WARMUP) if name == "transactions.engine" else name for name in NAMES]
-)
+@pytest.mark.parametrize("name", NAMES)
 def test_the_defaults_have_settled(name):
     with warnings.catch_warnings(action="error"):
         assert not dl.sweep(name, seed=1, progress=False).data.unsettled

@@ -17,11 +17,24 @@ static uint32_t hashed(uint32_t hash, const char *text)
     return hash;
 }
 
+/* The time that a run's number of arrivals takes; infinite if the model does not say. */
+static double counted_time(const dlab_ctx *ctx)
+{
+    const dlab_model *model = ctx->model;
+    if (model->time_scales == NULL || model->load.length == NULL) return INFINITY;
+    const dlab_member count = dlab_member_find(model->params, model->load.length);
+    const double rate = model->time_scales(ctx->params, ctx->pool).arrival_rate;
+    if (count.field == NULL || !(rate > 0) || isinf(rate)) return INFINITY;
+    return dlab_field_number(count.field, (const char *)ctx->params + count.base) / rate;
+}
+
 static double measured_time(const dlab_ctx *ctx)
 {
-    const double duration = ctx->port == NULL ? dlab_param_seconds(ctx->model, ctx->params, "duration") : 0;
-    const double warmup = duration > 0 ? dlab_param_seconds(ctx->model, ctx->params, "warmup") : 0;
-    return duration > warmup ? duration - warmup : duration > 0 ? duration : INFINITY;
+    if (ctx->port != NULL) return INFINITY;
+    const double duration = dlab_param_seconds(ctx->model, ctx->params, "duration");
+    if (duration == 0) return counted_time(ctx);
+    const double warmup = dlab_param_seconds(ctx->model, ctx->params, "warmup");
+    return duration > warmup ? duration - warmup : duration;
 }
 
 /* NULL with the error set. */

@@ -13,7 +13,7 @@ void dlab_engine_count(const dlab_db *db, dlab_engine_metrics *m)
         const int32_t end = dlab_db_attempt_at(db, k)->end;
         ends[end]++;
         m->aborts += end > DB_ROLLED_BACK;
-        dlab_ratio_add(&m->abort_fraction, end > DB_ROLLED_BACK, 1);
+        if (end != DB_RUNNING) dlab_ratio_add(&m->abort_fraction, end > DB_ROLLED_BACK, 1);
     }
     m->committed += ends[DB_COMMITTED];
     m->deadlocks += ends[DB_DEADLOCK];

@@ -14,6 +14,7 @@
 
 #include "models/transactions/engine/engine.h"
 #include "engine/sim/node_faults.h"
+#include "engine/sim/patience.h"
 #include "engine/sim/think.h"
 
 enum { START, ARRIVE, CHECK_DEADLOCK, TIME_OUT, FAULT, HEAL };
@@ -48,6 +49,8 @@ typedef struct simulation {
     dlab_retry_calls *retries;
     int64_t started, last_start, committed_by_then, last_end;
     dlab_faults faults;
+    size_t fault_events;      /* scheduled events of the fault plan */
+    int64_t gives_up_at;      /* while only these are scheduled; otherwise 0 */
     dlab_node_faults *shards; /* NULL without a fault plan */
     dlab_intervals intervals;
     dlab_engine_sample sample;
@@ -298,6 +301,7 @@ static int at_time(void *self, int64_t time, bool ends, uint32_t node, size_t pr
 {
     simulation *s = self;
     (void)node;
+    s->fault_events++;
     (void)dlab_schedule(&s->scheduler,
                         &(dlab_event){ .time = time, .kind = ends ? HEAL : FAULT, .node = (uint32_t)process },
                         0);
@@ -338,6 +342,7 @@ static void read_levels(simulation *s)
 
 static void handle(simulation *s, uint32_t kind, uint32_t k)
 {
+    s->fault_events -= kind == FAULT || kind == HEAL;
     if (kind == START) start(s, k);
     else if (kind == FAULT) (void)dlab_faults_begin(&s->faults, k);
     else if (kind == HEAL) (void)dlab_faults_end(&s->faults, k);
@@ -387,13 +392,51 @@ static int prepare(simulation *s, const dlab_retry *retry, dlab_ctx *ctx)
     return ctx->err.code;
 }
 
+/* The time up to which a run with faults takes its next event. Clients that all wait for a fault to end have
+ * limited patience, because recurring faults would keep the run going. */
+static int64_t horizon(simulation *s)
+{
+    if (s->scheduler.live > s->fault_events) s->gives_up_at = 0;
+    else if (s->gives_up_at == 0) s->gives_up_at = dlab_faults_give_up_at(&s->faults, s->db->now);
+    return s->gives_up_at > 0 ? s->gives_up_at : INT64_MAX;
+}
+
+static void close_series(simulation *s)
+{
+    read_levels(s);
+    if (!s->db->ctx->err.code) (void)dlab_intervals_close(&s->intervals, s->db->now + 1);
+    s->intervals.end = INT64_MAX;
+}
+
+/* Count the transactions that have not ended, and undo their attempts, so that the final state has only
+ * committed writes. */
+static void count_unanswered(simulation *s)
+{
+    dlab_engine_metrics *m = s->m;
+    const double offered = (double)s->p->transaction_count;
+    m->unanswered = (dlab_ratio){ offered - m->success_ratio.den, offered };
+    m->success_ratio.den = offered;
+    if (m->unanswered.num == 0 || DLAB_CHECK(&s->db->ctx->err, s->shards != NULL)) return;
+    s->db->scene = NULL;
+    for (uint32_t k = 0; k < s->p->concurrency; k++) {
+        if (!s->clients[k].running) continue;
+        m->long_success_ratio.den += s->clients[k].is_long;
+        if (dlab_db_attempt_of(s->db, k)->end == DB_RUNNING) dlab_db_end(s->db, k, DB_RUNNING);
+    }
+}
+
 /* Without faults, the clients' last events, which find no work, are part of the run. */
 static void simulate(simulation *s, dlab_ctx *ctx)
 {
+    /* Clients that each run a single transaction leave no measured time, so the series covers the run. */
+    const bool has_window = s->p->transaction_count > s->p->concurrency;
     for (dlab_event event; !ctx->err.code && !dlab_step(ctx, 1);) {
         const bool done = s->m->success_ratio.den == (double)s->p->transaction_count;
-        if ((done && s->shards != NULL) || !dlab_next(&s->scheduler, INT64_MAX, &event)) break;
-        while (!done && event.time >= s->intervals.end) {
+        const bool is_measured = !done && !(has_window && s->started == s->p->transaction_count);
+        if (!is_measured && s->intervals.end != INT64_MAX) close_series(s);
+        if (done && s->shards != NULL) break;
+        if (!dlab_next(&s->scheduler, s->shards != NULL ? horizon(s) : INT64_MAX, &event)) break;
+        while (event.time >= s->intervals.end) {
             read_levels(s);
             const int64_t idle = (event.time - s->intervals.end) / s->intervals.length;
             if (s->intervals.begin > s->db->now && idle > IDLE_INTERVALS)
@@ -403,8 +446,8 @@ static void simulate(simulation *s, dlab_ctx *ctx)
         s->db->now = event.time;
         handle(s, event.kind, event.node);
     }
-    read_levels(s);
-    if (!ctx->err.code) (void)dlab_intervals_close(&s->intervals, s->last_end + 1);
+    close_series(s);
+    if (!ctx->err.code) count_unanswered(s);
 }
 
 int dlab_engine_run_clients(dlab_db *db, const dlab_engine_workload *p, dlab_ref faults, double interval,
@@ -425,8 +468,7 @@ int dlab_engine_run_clients(dlab_db *db, const dlab_engine_workload *p, dlab_ref
     ctx->fingerprint = s.scheduler.fingerprint;
     dlab_faults_close(&s.faults, s.scheduler.now);
     dlab_scheduler_close(&s.scheduler);
-    if (ctx->err.code || DLAB_CHECK(&ctx->err, m->success_ratio.den == (double)p->transaction_count))
-        return ctx->err.code;
+    if (ctx->err.code) return ctx->err.code;
     /* Throughput is measured until the last start, because afterwards the clients run out of work. */
     m->throughput = s.committed_by_then > 0 ? (double)s.committed_by_then / dlab_seconds(s.last_start)
                                             : m->success_ratio.num / dlab_seconds(s.last_end);

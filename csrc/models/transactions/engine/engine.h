@@ -57,7 +57,7 @@ enum { INVARIANT_NONE, ENGINE_INVARIANTS(DLAB_INVARIANT_CODE) };
 typedef struct dlab_engine_metrics {
     double throughput;
     dlab_histogram latency, long_latency, lock_wait;
-    dlab_ratio success_ratio, long_success_ratio, wait_fraction, abort_fraction;
+    dlab_ratio success_ratio, long_success_ratio, unanswered, wait_fraction, abort_fraction;
     int64_t committed, aborts, deadlocks, lock_timeouts, prevention_aborts, write_conflicts,
         validation_aborts, timestamp_aborts, uncertainty_restarts;
     dlab_ratio false_aborts, stale_fraction, serializable, strict_serializable;
@@ -137,7 +137,7 @@ typedef struct dlab_engine_ranges {
     uint32_t block;
 } dlab_engine_ranges;
 
-/* Fill an open, empty history with the attempts of a database in which all have ended. */
+/* Fill an open, empty history with the attempts of a database in which none is under way. */
 int dlab_engine_history(const dlab_db *db, dlab_engine_ranges ranges, dlab_history *history);
 
 /* Add the outcomes of the attempts to the metrics. */

@@ -179,6 +179,9 @@ const dlab_field dlab_engine_metric_fields[] = {
            .doc = "Share of the transactions that committed in the end."),
     METRIC(long_success_ratio, DLAB_MEASURED_SHARE, .label = "Successful long transactions",
            .doc = "The same for long transactions."),
+    METRIC(unanswered, DLAB_MEASURED_SHARE, .label = "Unanswered requests",
+           .doc = "Share of the transactions that never end, because of a pause without an end. Once all "
+                  "clients wait like this, it includes those that they cannot start."),
     METRIC(wait_fraction, DLAB_MEASURED_SHARE, .label = "Attempts that wait for a lock",
            .doc = "Share of the attempts that waited for a lock."),
     METRIC(abort_fraction, DLAB_MEASURED_SHARE, .label = "Aborted attempts",
@@ -235,7 +238,8 @@ static const dlab_field step_columns[] = {
     DLAB_FIELD(dlab_step_row, process, DLAB_COUNTED,
                .doc = "Client, from 1. Process 0 reads the final state."),
     DLAB_FIELD(dlab_step_row, type, .choices = (const char *const[]){ DLAB_HISTORY_TYPES(TYPE_NAME) NULL },
-               .doc = "invoke: an attempt starts; ok: it has committed; fail: it was aborted."),
+               .doc = "invoke: an attempt starts; ok: it has committed; fail: it was aborted; info: it "
+                      "never ended."),
     DLAB_FIELD(dlab_step_row, step, DLAB_COUNTED, .doc = "Number of the step in its attempt."),
     DLAB_FIELD(dlab_step_row, f, .choices = DLAB_NAMES(ENGINE_STEPS), .doc = "What the step does."),
     DLAB_FIELD(dlab_step_row, key, .doc = "Row or range."),
@@ -246,7 +250,8 @@ static const dlab_field step_columns[] = {
 static const dlab_field attempt_columns[] = {
     DLAB_FIELD(dlab_attempt_row, process, DLAB_COUNTED, .doc = "Client, or transaction of the script."),
     DLAB_FIELD(dlab_attempt_row, start, MOMENT, .doc = "Time of the first statement."),
-    DLAB_FIELD(dlab_attempt_row, end, MOMENT, .doc = "Time of the commit or abort."),
+    DLAB_FIELD(dlab_attempt_row, end, MOMENT,
+               .doc = "Time of the commit or abort, or else the end of the run."),
     DLAB_FIELD(dlab_attempt_row, outcome, .choices = DLAB_NAMES(DB_ENDS), .doc = "How the attempt ended."),
     DLAB_FIELD(dlab_attempt_row, reads, DLAB_COUNTED, .doc = "Rows read."),
     DLAB_FIELD(dlab_attempt_row, writes, DLAB_COUNTED, .doc = "Rows written."),
@@ -298,7 +303,8 @@ const dlab_table dlab_engine_tables[] = {
       .columns = interleaving_columns,
       .row_size = sizeof(dlab_interleaving_row) },
     { .name = "series",
-      .doc = "The workload over time; empty for a script. A long stretch without events has one row.",
+      .doc = "The workload until the last transaction starts; empty for a script. A long stretch without "
+             "events has one row.",
       .columns = series_columns,
       .row_size = sizeof(dlab_engine_sample),
       .series = true },

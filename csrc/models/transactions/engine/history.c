@@ -179,7 +179,9 @@ int dlab_engine_history(const dlab_db *db, dlab_engine_ranges ranges, dlab_histo
     }
     for (uint32_t k = 0; k < db->places && !w.err->code; k++) {
         const dlab_db_attempt *a = dlab_db_attempt_at(db, places[k].attempt);
-        const int32_t outcome = a->end == DB_COMMITTED ? DLAB_HISTORY_OK : DLAB_HISTORY_FAIL;
+        const int32_t outcome = a->end == DB_COMMITTED ? DLAB_HISTORY_OK
+                                : a->end == DB_RUNNING ? DLAB_HISTORY_INFO
+                                                       : DLAB_HISTORY_FAIL;
         if (k == a->called) add_event(&w, a->began, a->session + 1, DLAB_HISTORY_INVOKE, places[k].steps);
         else add_event(&w, a->ended, a->session + 1, outcome, places[k].steps);
     }

@@ -124,12 +124,6 @@ static int check_faults(const params *p, const dlab_pool *pool, dlab_error *err)
                          (long long)p->db.shards);
     if (dlab_faults_lose_disks(p->faults, pool))
         return dlab_fail(err, DLAB_ERANGE, "a crash in `faults` must keep its disk: a shard has no replicas");
-    const dlab_fault_row *rows = (const dlab_fault_row *)pool->tables[p->faults.table].rows + p->faults.first;
-    for (uint32_t k = 0; k < p->faults.count; k++)
-        if (rows[k].kind == DLAB_FAULT_PAUSE && rows[k].duration.kind < 0)
-            return dlab_fail(
-                err, DLAB_ERANGE,
-                "row %u of table 'faults': a pause needs a duration, because clients wait for its end", k);
     return dlab_faults_check_plan(p->faults, (uint32_t)p->db.shards, pool, err);
 }
 
@@ -282,6 +276,7 @@ static const dlab_guarantee guarantees[] = {
 };
 
 static const dlab_when varying[] = {
+    DLAB_WHEN("unanswered", "faults"),
     DLAB_WHEN("deadlocks", "deadlock = detect or system != textbook"),
     DLAB_WHEN("lock_timeouts", "lock_timeout or deadlock = timeout or system = mysql|mariadb"),
     DLAB_WHEN("prevention_aborts", "deadlock = wait_die|wound_wait"),

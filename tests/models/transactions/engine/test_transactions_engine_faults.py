@@ -38,7 +38,13 @@ def test_the_series_counts_the_commits():
     assert series["throughput"][:-1] * 0.02 == pytest.approx(
         np.bincount((commits // 0.02).astype(int))[: len(series) - 1]
     )
-    assert series["queue_length"].max() > 0 and series["queue_length"][-1] == 0
+    assert series["queue_length"].max() > 0
+
+
+def test_the_series_ends_when_the_last_transaction_starts():
+    """It starts after 495 ms, and then waits for the pause."""
+    series = run(**ALONE, faults="kind=pause, node=0, time=497ms, duration=1s", keep="series").table("series")
+    assert series["time"][-1] == pytest.approx(0.495)
 
 
 def test_a_long_stretch_without_events_has_one_row():
@@ -83,8 +89,22 @@ def test_each_level_keeps_its_guarantee_under_faults(isolation):
 
 def test_a_run_ends_although_a_shard_never_returns():
     assert run(**ALONE, faults="kind=crash, node=0, time=52ms").committed == 10
-    with pytest.raises(ValueError, match="a pause needs a duration"):
-        run(faults="kind=pause, node=0, time=0")
+
+
+@pytest.mark.parametrize("more", ["", "; kind=slow, node=0, amount=1, rate=1, duration=0.1s"])
+def test_a_pause_without_an_end_leaves_transactions_unanswered(more):
+    """Ten transactions of 5 ms end before it. A fault that recurs does not keep the run going."""
+    found = run(**ALONE, faults="kind=pause, node=0, time=52ms" + more, keep="events")
+    assert (found.committed, found.aborts, found.success_ratio, found.unanswered) == (10, 0, 0.1, 0.9)
+    assert len(ending(found, "running")) == 1
+
+
+@pytest.mark.parametrize("isolation", dl.models()[MODEL].field("isolation").choices)
+def test_attempts_that_never_end_break_no_guarantee(isolation):
+    busy = {"transaction_count": 300, "concurrency": 8, "keys": 20, "shards": 3}
+    pause = "kind=pause, node=1, time=30ms"
+    rows = dl.sweep(RETRYING, **busy, isolation=isolation, faults=pause, reps=4, seed=1).array
+    assert not rows["violations"].any() and (rows["unanswered"] > 0.5).all()
 
 
 def test_presets_and_the_anomaly_matrix_warn_of_nothing():
