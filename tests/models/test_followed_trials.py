@@ -112,6 +112,32 @@ def test_a_region_that_is_lost_at_the_end_loses_as_much_as_in_a_longer_run() -> 
     assert short.lost == dl.run(REGIONS, **loss, duration=30).lost > 0
 
 
+def test_a_user_is_down_until_the_last_operation_has_ended() -> None:
+    """The only region crashes at 10 s. Each user loses one request, and waits for its whole timeout."""
+    loss = {"outage": 30, "outage_start": 10, "outage_kind": "crash", "regions": 1, "op_timeout": 60}
+    short, long = (dl.run(REGIONS, **loss, clients=5, client_pace=10, duration=time) for time in (20, 60))
+    assert short.downtime == long.downtime == pytest.approx(60)
+
+
+def test_the_lag_of_a_slow_follower_includes_its_last_writes() -> None:
+    store = {"followers": 1, "ack": "async", "write_rate": 50, "keys": 5, "delay": "1ms", "failover": "none"}
+    pause = "kind=pause, node=1, at=3"
+    healthy, woken, asleep = (
+        dl.run(PRIMARY, **store, **WINDOW, faults=faults) for faults in (None, pause + ", lasts=20", pause)
+    )
+    assert woken.histogram("lag")[1].sum() == healthy.histogram("lag")[1].sum()
+    assert woken.lag_max == pytest.approx(20, abs=0.1) and asleep.lag_max < 0.1
+
+
+def test_proposers_of_a_single_decree_are_followed() -> None:
+    """Two round trips take 8 s."""
+    decree = {"protocol": "single", "proposers": 1, "acceptors": 3, "delay": "2s", "fsync": 0, "timeout": 20}
+    late = dl.run(PAXOS, **decree, duration=2)
+    assert (late.undecided, late.success_ratio, late.latency_max) == (1, 1, pytest.approx(8, rel=0.01))
+    dead = dl.run(PAXOS, **decree, duration=2, faults="kind=pause, node=each, at=1")
+    assert dead.success_ratio == 0 and np.isnan(dead.latency_max)
+
+
 def test_messages_become_visible_after_the_isolation() -> None:
     cut = {"sites": 3, "arrival_rate": 5, "faults": "kind=isolate, node=0, at=10", "duration": 20}
     run, long = dl.run(CAUSAL, **cut), dl.run(CAUSAL, **cut, heal_time=200)

@@ -100,6 +100,8 @@ const dlab_field dlab_id_metric_fields[] = {
                       "before it; 0 for an id in order."),
     DLAB_FIELD(dlab_id_metrics, latency, .unit = "s", .display = "ms", .max = INFINITY,
                .doc = "Time from a request until its id is issued."),
+    DLAB_FIELD(dlab_id_metrics, unanswered, DLAB_MEASURED_SHARE, .label = "Unanswered requests",
+               .doc = "Share of the requests that get no id, because all generators are down for good."),
     DLAB_FIELD(dlab_id_metrics, delayed, .max = 1, .label = "Requests that wait",
                .doc = "Share of the requests that have to wait."),
     DLAB_FIELD(dlab_id_metrics, tick_overflow, DLAB_MEASURED_SHARE, .label = "Sequence overflow probability",
@@ -107,7 +109,7 @@ const dlab_field dlab_id_metric_fields[] = {
                    "Probability that a generator gets more requests in a tick than its sequence has numbers "
                    "(snowflake)."),
     DLAB_FIELD(dlab_id_metrics, throughput, .unit = "1/s", .max = INFINITY, .may_be_nan = true,
-               .doc = "Ids issued per second, until the last one."),
+               .doc = "Ids issued per second, until the last request."),
     DLAB_FIELD(dlab_id_metrics, pages_dirtied, .max = INFINITY, .label = "Page writes per 1000 inserts",
                .doc = "Leaf pages of the index to write per 1000 inserts."),
     DLAB_FIELD(dlab_id_metrics, pages_read, .max = 1000, .label = "Page reads per 1000 inserts",

@@ -88,6 +88,7 @@ typedef struct dlab_id_metrics {
     int64_t duplicates;
     dlab_ratio collision, first_duplicate, inversions;
     dlab_histogram lookback, latency;
+    dlab_ratio unanswered;
     dlab_ratio delayed, tick_overflow, throughput, pages_dirtied, pages_read, page_splits, page_fill;
     double lifetime_collision, ids_at_risk, time_left;
     int64_t exhausted;

@@ -421,7 +421,9 @@ static void measure_issue(const issuer *m, double asked)
                          ? ldexp(p->tick, (int)(63 - p->worker_bits - p->sequence_bits)) - SINCE_TWITTER
                          : NAN;
     out->delayed = (dlab_ratio){ (double)m->delayed, (double)p->ids };
-    out->throughput = (dlab_ratio){ (double)p->ids, (double)m->latest / 1e9 };
+    const int64_t until = (int64_t)asked;
+    out->throughput = (dlab_ratio){ (double)p->ids, (double)until / 1e9 };
+    for (size_t k = 0; m->latest > until && k < m->issued; k++) out->throughput.num -= m->ids[k].time > until;
     if (p->scheme == DLAB_ID_SNOWFLAKE) {
         /* The last tick may have just begun, and clocks that are set back repeat some ticks. */
         const double ticks = (double)p->generators * (floor(asked / (double)m->tick.value) + 1);
@@ -466,6 +468,7 @@ dlab_issued *dlab_id_generator_issue(dlab_id_params *p, dlab_id_bugs planted, dl
     if (m.issued == 0)
         (void)dlab_fail(&ctx->err, DLAB_ERANGE, "faults: all generators stop for good before the first id");
     if (ctx->err.code) return NULL;
+    out->unanswered = (dlab_ratio){ (double)p->ids - (double)m.issued, (double)p->ids };
     p->ids = (int64_t)m.issued;
     if (m.issued % DLAB_ID_BLOCK > 0)
         dlab_histogram_record_all(&out->latency, m.waits, m.issued % DLAB_ID_BLOCK);

@@ -86,15 +86,15 @@ enum { IDS_TABLE, SERIES_TABLE };
 static const dlab_table output_tables[] = {
     DLAB_EVENT_ROWS(ids, "Every id of the run, in the order in which they were issued."),
     { .name = "series",
-      .doc = "The ids that are issued in each interval.",
+      .doc = "The ids that are issued in each interval, until the last request.",
       .columns = series_columns,
       .row_size = sizeof(series_row),
       .series = true },
     { .name = NULL },
 };
 
-static int emit_series(const dlab_id_params *p, const dlab_issued *ids, dlab_fault_timeline *timeline,
-                       dlab_ctx *ctx)
+static int emit_series(const dlab_id_params *p, const dlab_issued *ids, int64_t last_request,
+                       dlab_fault_timeline *timeline, dlab_ctx *ctx)
 {
     const dlab_issued *end = ids + p->ids, *id = ids;
     dlab_id *sorted = dlab_alloc(ctx, (size_t)p->ids, sizeof *sorted);
@@ -106,8 +106,8 @@ static int emit_series(const dlab_id_params *p, const dlab_issued *ids, dlab_fau
         dlab_intervals_open(&series, ctx, SERIES_TABLE, p->interval, &row, 1))
         return ctx->err.code;
     for (int64_t i = 0; i < p->ids; i++) sorted[ids[i].rank] = ids[i].id;
-    while (id < end) {
-        const int64_t to = series.end <= end[-1].time ? series.end : end[-1].time + 1;
+    for (int64_t to = 0; to <= last_request;) {
+        to = series.end <= last_request ? series.end : last_request + 1;
         for (; id < end && id->time < to; id++) {
             row.throughput.num++;
             dlab_ratio_add(&row.inversions, id->rank < highest, 1);
@@ -145,7 +145,8 @@ static int simulate(dlab_id_params p, dlab_id_bugs planted, dlab_fault_timeline 
         return ctx->err.code;
     dlab_id_generator_lifetime(&p, out);
     if (dlab_recording(ctx) && dlab_id_show_ids(&p, ids, ctx)) return ctx->err.code;
-    if (dlab_wants(ctx, SERIES_TABLE) && emit_series(&p, ids, timeline, ctx)) return ctx->err.code;
+    if (dlab_wants(ctx, SERIES_TABLE) && emit_series(&p, ids, dlab_ns(out->throughput.den), timeline, ctx))
+        return ctx->err.code;
     return pages != NULL ? emit_ids(&p, ids, pages, ctx) : DLAB_OK;
 }
 
@@ -229,6 +230,7 @@ static const dlab_when varying[] = {
     DLAB_WHEN("duplicates collision",
               "scheme != snowflake|sequence or worker_ids != unique or faults or bug != none"),
     DLAB_WHEN("latency delayed exhausted", "scheme = snowflake|sequence or faults"),
+    DLAB_WHEN("unanswered", "faults"),
     DLAB_WHEN("pages_read", "cache_pages"),
     DLAB_WHEN_NEVER("lifetime_collision ids_at_risk time_left"),
     DLAB_WHEN_END,
@@ -238,6 +240,7 @@ const dlab_model dlab_clocks_id_generator = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "clocks.id_generator",
+    .results_version = 1,
     .headline = "x=rows:10000:100000000 y=pages_dirtied by=scheme:uuid4|uuid7 scheme=uuid4 ids=10000 reps=3",
     .essentials = "scheme generators arrival_rate skew rollback rows",
     .varying = varying,
@@ -262,6 +265,8 @@ const dlab_model dlab_clocks_id_generator = {
     .check = check,
     .warn_all = warn,
     .steps = steps,
+    .omissions = DLAB_OMISSIONS(
+        { .times = "latency", .share = "unanswered", .what = "requests get no id", .counted = "the others" }),
     .failures = "duplicates",
     .course = "series.throughput series.duplicates series.inversions",
     .shared_words = DLAB_SHARED_WORDS(DLAB_DURATION_COUNTS("ids", "arrival_rate"),

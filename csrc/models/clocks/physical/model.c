@@ -200,6 +200,7 @@ const dlab_model dlab_clocks_physical = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "clocks.physical",
+    .results_version = 1,
     .headline = "x=sync_interval:10:1000 y=offset_p99 by=drift:10|50|200 clock_spread=worst "
                 "write_gap=None warmup=1000 duration=21000 sample_interval=7 reps=10",
     .essentials = "drift sync_interval sync rtt write_gap commit_wait",

@@ -53,7 +53,7 @@ const dlab_field dlab_stamped_write_columns[] = {
  * lower wait_factor. The clock runs at nearly true speed, so a few iterations reach that time. */
 static int64_t wait_for(const dlab_order *o, dlab_synced_clock *k, int64_t now, int64_t stamp, dlab_ctx *ctx)
 {
-    while (now <= o->last) {
+    while (now < DLAB_TIME_MAX) {
         if (dlab_synced_clock_advance(k, now) || dlab_step(ctx, 1)) return now;
         const double early = (1 - o->p->wait_factor) * (double)dlab_synced_clock_error(k, now);
         const int64_t missing = stamp - dlab_synced_clock_reads(k, now) - (int64_t)early;
@@ -104,16 +104,16 @@ static int64_t write_once(dlab_order *o, uint32_t node, int64_t start, int64_t c
     if (dlab_synced_clock_advance(k, start)) return start;
     const int64_t stamp = stamp_of(o, k, start, ctx),
                   sure = o->p->commit_wait ? wait_for(o, k, start, stamp, ctx) : start,
-                  end = sure > start + copied ? sure : start + copied;
+                  end = sure > dlab_later(start, copied) ? sure : dlab_later(start, copied);
     const bool first = o->count++ == 0, back = !first && stamp < o->stamp,
                lost = !first && stamp < o->highest;
     const dlab_stamped_write row = { dlab_seconds(start), dlab_seconds(end), node, dlab_seconds(stamp),
                                      lost };
-    if (start >= o->from && end <= o->last) {
+    if (start >= o->from) {
         if (!first && node != o->node) dlab_ratio_add(&m->inversions, back, 1);
         dlab_ratio_add(&m->lost_updates, lost, 1);
         dlab_histogram_record(&m->latency, end - start);
-        m->throughput.num += 1;
+        m->throughput.num += end <= o->last;
     }
     o->out_of_order += back && o->p->commit_wait && o->p->wait_factor >= 2;
     if (!lost) {
@@ -154,7 +154,7 @@ int dlab_order_run(dlab_order *o, dlab_ctx *ctx)
         uint32_t node = (uint32_t)dlab_rng_below(&places, o->nodes);
         if (o->clocks[node].faults.timeline != NULL) node = running_node(o, node, &start, ctx);
         const int64_t copied = dlab_sample_ns(&replication, &copies), gap = dlab_sample_ns(&gaps, &pauses);
-        if (copied > o->last - start) break; /* it does not end in this run */
+        if (start > o->last) break;
         const int64_t end = write_once(o, node, start, copied, ctx);
         if (ctx->err.code || end > o->last || gap > o->last - end) break;
         if (emit_history(o, start, end, gap, ctx) || dlab_step(ctx, 1)) break;

@@ -316,6 +316,9 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                          .on_output = dlab_paxos_driver_output,
                          .after = dlab_paxos_driver_after,
                          .done = single ? dlab_paxos_driver_done : NULL,
+                         .open = single ? dlab_paxos_driver_open : NULL,
+                         .heal = dlab_paxos_driver_heal,
+                         .heals_last = single,
                          .disks = dlab_takes_time(&settings->fsync) ? &disks : NULL,
                          .costs = &settings->costs,
                          .leases = dlab_paxos_lease_roles(&group),
@@ -328,6 +331,8 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     if (has_long_snapshots(&group)) dlab_paxos_parcels_attach(&parcels, &core, &trial.world);
     const dlab_trial_series series = dlab_paxos_series(interval_of(settings, ctx->pool));
     const int code = dlab_trial_run_with(&trial, &series, ctx);
+    if (code == DLAB_OK && single)
+        measured->trial.success_ratio = dlab_paxos_driver_success(driver, &trial.world);
     if (code == DLAB_OK && ctx->port != NULL) dlab_paxos_component_end(&component);
     if (has_long_snapshots(&group) && !group.has_machines)
         dlab_refuse_if_exhausted(ctx, (double)group.clients.keys * trial.servers, "copies of keys",

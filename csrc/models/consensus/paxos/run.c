@@ -10,6 +10,15 @@ static int64_t start_time_of(const dlab_paxos_driver *driver, uint32_t node)
     return dlab_ns(driver->stagger * node);
 }
 
+/* The proposers that start in the measured time, as bits. */
+static uint64_t measured_proposers(const dlab_paxos_driver *driver)
+{
+    uint64_t measured = 0;
+    for (uint32_t i = 0; i < driver->group->params.proposers; i++)
+        if (start_time_of(driver, i) <= driver->duration_ns) measured |= UINT64_C(1) << i;
+    return measured;
+}
+
 dlab_lease_roles dlab_paxos_lease_roles(const dlab_paxos_group *group)
 {
     const uint32_t acceptors = (uint32_t)group->params.acceptors;
@@ -25,6 +34,7 @@ int dlab_paxos_driver_begin(void *arg, dlab_world *world)
     const bool single = driver->group->params.protocol == DLAB_PAXOS_SINGLE;
     if (driver->group->has_machines && dlab_recording(world->ctx))
         dlab_scene_state(world->ctx->scene, 0, DLAB_NOBODY, "machines=1");
+    driver->measured = single ? measured_proposers(driver) : 0;
     driver->metrics->undecided = single ? driver->group->params.proposers : 0;
     for (uint32_t i = 0; single && i < driver->group->params.proposers; i++)
         if (dlab_world_request(world, i, start_time_of(driver, i), i + 1, DLAB_PAXOS_PROPOSE, 0, i + 1))
@@ -129,7 +139,7 @@ int dlab_paxos_driver_output(void *arg, dlab_world *world, uint32_t node, const 
                (driver->learned & bit) == 0) {
         driver->learned |= bit;
         driver->metrics->undecided -= dlab_world_now(world) <= driver->duration_ns;
-        if (!driver->measurement_ended)
+        if (!driver->measurement_ended || (!driver->has_healed && (driver->measured & bit) != 0))
             dlab_histogram_record(driver->latency, dlab_world_now(world) - start_time_of(driver, node));
     } else if (dlab_recording(world->ctx) && output->kind == DLAB_APPLY &&
                output->message.kind == DLAB_PAXOS_APPLIED &&
@@ -160,6 +170,28 @@ uint64_t dlab_paxos_driver_done(void *arg, const dlab_world *world)
 {
     (void)world;
     return ((const dlab_paxos_driver *)arg)->learned;
+}
+
+uint64_t dlab_paxos_driver_open(void *arg, const dlab_world *world)
+{
+    const dlab_paxos_driver *driver = arg;
+    (void)world;
+    return (uint64_t)__builtin_popcountll(driver->measured & ~driver->learned);
+}
+
+int dlab_paxos_driver_heal(void *arg, dlab_world *world)
+{
+    (void)world;
+    ((dlab_paxos_driver *)arg)->has_healed = true;
+    return DLAB_OK;
+}
+
+dlab_ratio dlab_paxos_driver_success(const dlab_paxos_driver *driver, const dlab_world *world)
+{
+    /* A violation may have ended the run before a proposer had its chance. */
+    const double answered = (double)driver->latency->count;
+    const double offered = world->broken < 0 ? __builtin_popcountll(driver->measured) : 0;
+    return (dlab_ratio){ answered, fmax(answered, offered) };
 }
 
 void dlab_paxos_driver_measured(void *arg, dlab_world *world, int64_t end)

@@ -27,6 +27,7 @@ typedef struct dlab_paxos_driver {
     double stagger; /* s */
     int64_t duration_ns;
     uint64_t learned;          /* proposers that know the value, as bits */
+    uint64_t measured;         /* proposers that start within duration, as bits */
     dlab_paxos_tally *tallies; /* a ring, by ballot */
     uint32_t capacity;
     uint32_t chosen;   /* the chosen value; 0: none yet */
@@ -35,6 +36,7 @@ typedef struct dlab_paxos_driver {
     uint64_t ignored[DLAB_PAXOS_PROPOSERS_MAX];
     int64_t executed_at[DLAB_PAXOS_PROPOSERS_MAX]; /* ns: when each proposer last executed an entry */
     bool measurement_ended;
+    bool has_healed; /* following is over */
 } dlab_paxos_driver;
 
 /* Who grants leases and who holds them, for the clocks of the world. */
@@ -46,7 +48,12 @@ int dlab_paxos_driver_begin(void *arg, dlab_world *world);
 int dlab_paxos_driver_output(void *arg, dlab_world *world, uint32_t node, const dlab_output *output);
 bool dlab_paxos_driver_after(void *arg, dlab_world *world);
 uint64_t dlab_paxos_driver_done(void *arg, const dlab_world *world);
+uint64_t dlab_paxos_driver_open(void *arg, const dlab_world *world);
+int dlab_paxos_driver_heal(void *arg, dlab_world *world);
 void dlab_paxos_driver_measured(void *arg, dlab_world *world, int64_t end);
+
+/* The share of the proposers that learned the value of a single decree, for a trial that has ended. */
+dlab_ratio dlab_paxos_driver_success(const dlab_paxos_driver *driver, const dlab_world *world);
 
 /* Call this before each step of single-decree Paxos. */
 void dlab_paxos_driver_count_timeout(dlab_paxos_driver *driver, const void *state, const dlab_input *input);

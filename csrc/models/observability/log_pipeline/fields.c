@@ -173,8 +173,8 @@ const dlab_field dlab_log_pipeline_metric_fields[] = {
     SHARE(lost_line_share, .label = "Sampled lines lost",
           .doc = "Share of the lines kept by the sampler that the agent reports as lost."),
     SHARE(incident_loss, .label = "Sampled lines lost in the incident",
-          .doc = "Share of the lines kept during the incident that were lost. Those that still wait "
-                 "at the end (`lines_pending`) do not count as lost."),
+          .doc = "Share of the lines kept during the incident that were lost. Those that wait for "
+                 "good (`lines_pending`) do not count as lost."),
     SHARE(kept_line_share, .label = "Lines kept by the sampler",
           .doc = "Share of the lines that the sampler keeps."),
     SHARE(errors_whole, .label = "Failed requests sampled in full",
@@ -186,7 +186,8 @@ const dlab_field dlab_log_pipeline_metric_fields[] = {
     SHARE(rare_key_kept, .label = "Requests kept of the rarest key",
           .doc = "Share of the requests of the rarest key that the sampler keeps whole."),
     SHARE(errors_found, .label = "Failed requests with complete logs",
-          .doc = "Share of failed requests with no line missing through sampling, loss or drift."),
+          .doc = "Share of failed requests with no line missing through sampling, loss, drift or a "
+                 "wait without an end."),
     SHARE(parse_failures, .label = "Lines rejected for their schema",
           .doc = "Share of the delivered lines that the store rejects for their schema."),
     SHARE(silent_misses, .label = "Lines that queries miss",
@@ -209,7 +210,7 @@ const dlab_field dlab_log_pipeline_metric_fields[] = {
     COUNT(lines_abandoned, .label = "Lines abandoned after retries",
           .doc = "Number of lines in chunks whose retries were used up."),
     COUNT(lines_pending, .label = "Lines unsent at the end",
-          .doc = "Number of lines still in the buffer or unread at the end."),
+          .doc = "Number of lines that stay in the buffer or unread, because a crash has no end."),
     COUNT(pii_planted, .label = "Lines that needed redaction",
           .doc = "Number of stored lines that arrived with personal data."),
     COUNT(pii_leaked, .label = "Lines missed by redaction",

@@ -2,6 +2,7 @@
  * log_pipeline.h. */
 #include <distlab/real.h>
 
+#include "engine/frame/following.h"
 #include "engine/frame/load_changes.h"
 #include "models/observability/log_pipeline/agent.h"
 #include "engine/containers/bisect.h"
@@ -86,7 +87,7 @@ static void store(host *h, dlab_log_pipeline_request *r)
                    (double)some_of(&h->content, stored - r->planted, 1 - p->detector_specificity));
 }
 
-/* Score a request whose lines have arrived or are lost, or still wait at the end of the run. */
+/* Score a request whose lines have arrived or are lost, or wait for good. */
 static int settle(host *h, dlab_log_batch *b)
 {
     dlab_log_pipeline_request *r = &b->request;
@@ -97,7 +98,7 @@ static int settle(host *h, dlab_log_batch *b)
         m->incident_loss.num += (double)r->lost;
         m->incident_loss.den += (double)r->kept;
     }
-    const bool missing = r->kept < r->written || r->lost > 0 || r->drifted;
+    const bool missing = r->delivered < r->written || r->drifted;
     if (r->failed) dlab_ratio_add(&m->errors_found, !missing, 1);
     dlab_ratio_add(&m->failed_share, r->failed, 1);
     dlab_ratio_add(&m->found_failed_share, r->failed && !missing, 1);
@@ -177,6 +178,24 @@ static int request(host *h, const dlab_log_pipeline_phase *phase, double time)
     return DLAB_OK;
 }
 
+/* Go on until each line has arrived or is lost. No fault begins meanwhile. */
+static int follow_lines(host *h, double length)
+{
+    dlab_log_agent *agent = &h->agent;
+    dlab_log_pipeline_params calm = *h->p;
+    if (calm.backend_down_at >= length) calm.backend_down_at = INFINITY;
+    agent->p = &calm;
+    dlab_following following = dlab_following_begin(
+        (dlab_following_terms){ .arrivals_end_ns = dlab_ns(length), .longest_wait = INFINITY });
+    while (!h->ctx->err.code) {
+        const uint64_t waiting = (uint64_t)(agent->buffered + agent->unread);
+        if (!dlab_following_extend(&following, waiting, waiting) || dlab_step(h->ctx, 1)) break;
+        (void)advance_agent(h, dlab_seconds(following.until_ns));
+    }
+    agent->p = h->p;
+    return h->ctx->err.code;
+}
+
 static int finish(host *h)
 {
     dlab_log_pipeline_metrics *m = h->m;
@@ -204,7 +223,8 @@ static int simulate(host *h, double length)
     const dlab_timeline_plan plan = { .faults = h->p->faults,
                                       .nodes = LOG_PIPELINE_NODES,
                                       .kinds = DLAB_KINDS_CRASH | 1u << DLAB_FAULT_SLOW,
-                                      .names = names };
+                                      .names = names,
+                                      .calm_from = dlab_timeline_until(length) };
     dlab_load_end(h->ctx, length);
     if (dlab_recording(h->ctx)) dlab_log_pipeline_show_open(&h->agent, length);
     if (dlab_cursor_open_plan(&h->faults, &plan, h->ctx)) return h->ctx->err.code;
@@ -217,7 +237,7 @@ static int simulate(host *h, double length)
             if (request(h, &phase, time)) return h->ctx->err.code;
         }
     }
-    return advance(h, length) ? h->ctx->err.code : finish(h);
+    return advance(h, length) || follow_lines(h, length) ? h->ctx->err.code : finish(h);
 }
 
 int dlab_log_pipeline_run(const dlab_log_pipeline_params *p, dlab_log_pipeline_bugs bugs,

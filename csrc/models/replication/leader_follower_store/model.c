@@ -11,6 +11,7 @@
 #include <distlab/trial.h>
 
 #include "engine/frame/load_changes.h"
+#include "engine/protocol/trial_following.h"
 #include "engine/protocol/trial_rules.h"
 #include "models/replication/leader_follower_store/calm.h"
 #include "models/replication/leader_follower_store/component.h"
@@ -222,6 +223,8 @@ static int begin(void *arg, dlab_world *world)
 static int heal(void *arg, dlab_world *world)
 {
     run_state *run = arg;
+    /* A follower that catches up only because the faults are lifted does not count for the lag. */
+    if (dlab_trial_is_disturbed(run->trial)) run->component.driver.lag_until = -1;
     return dlab_leader_follower_store_driver_heal(&run->component.driver, world,
                                                   dlab_ns(run->params->heal_time));
 }
@@ -294,8 +297,8 @@ static int run_trial(const params *p, metrics *measured, dlab_ctx *ctx)
                          .on_event = dlab_leader_follower_store_driver_event,
                          .after = c.keeps_leader ? NULL : dlab_leader_follower_store_driver_after,
                          .heal = heal,
-                         .open = dlab_leader_follower_store_driver_failing_over,
-                         .longest_wait = failover_time(p),
+                         .open = dlab_leader_follower_store_driver_open_work,
+                         .longest_wait = failover_time(p) + dlab_seconds(c.delay_ns + c.long_ns),
                          .done = dlab_leader_follower_store_driver_recovered,
                          .parks_timers = !run.calm,
                          .measured = dlab_leader_follower_store_driver_measured };

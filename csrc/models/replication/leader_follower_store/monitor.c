@@ -3,6 +3,7 @@
 #include <math.h>
 
 #include "engine/sim/cut_short.h"
+#include "engine/sim/patience.h"
 #include "engine/sim/reach.h"
 #include "models/replication/leader_follower_store/run.h"
 #include "models/replication/leader_follower_store/internal.h"
@@ -76,10 +77,12 @@ static __attribute__((noinline)) void record_accepted(dlab_leader_follower_store
 static __attribute__((noinline)) void record_lag(dlab_leader_follower_store_driver *driver, int64_t now,
                                                  uint32_t node, uint32_t to)
 {
-    const bool is_measured = node != driver->leader && now >= driver->from && !driver->over;
+    const bool is_measured = node != driver->leader && now >= driver->from;
+    const int64_t until = driver->over ? driver->lag_until : INT64_MAX;
     for (uint32_t position = driver->applied[node] + 1;
          is_measured && position <= to && position <= driver->end; position++)
-        if (driver->accepted[position] >= driver->from && driver->true_log[position] != 0)
+        if (driver->accepted[position] >= driver->from && driver->accepted[position] <= until &&
+            driver->true_log[position] != 0)
             dlab_histogram_block_add(&driver->lags, &driver->metrics->lag, now - driver->accepted[position]);
     driver->applied[node] = to;
 }
@@ -406,12 +409,26 @@ static bool awaits_failover(const dlab_leader_follower_store_driver *driver, con
     return missing >= store->majority || (alone && missing == store->servers - 1);
 }
 
-uint64_t dlab_leader_follower_store_driver_failing_over(void *arg, const dlab_world *world)
+/* Count the entries of the measured time that followers have yet to apply, and still can. */
+static uint64_t count_unapplied(const dlab_leader_follower_store_driver *driver, const dlab_world *world)
+{
+    const uint32_t end = driver->lag_end < driver->end ? driver->lag_end : driver->end;
+    uint64_t unapplied = 0;
+    for (uint32_t i = 0; i < driver->store->copies; i++) {
+        if (i == driver->leader || driver->applied[i] >= end) continue;
+        const bool is_in_reach = world->running[i] && !misses_leader(driver, world, i);
+        if (is_in_reach || dlab_world_now(world) <= driver->faults_end) unapplied += end - driver->applied[i];
+    }
+    return unapplied;
+}
+
+uint64_t dlab_leader_follower_store_driver_open_work(void *arg, const dlab_world *world)
 {
     const dlab_leader_follower_store_driver *driver = arg;
-    return world->faults.begun > 0 &&
-           driver->store->params.failover != DLAB_LEADER_FOLLOWER_STORE_FAILOVER_NONE &&
-           awaits_failover(driver, world);
+    const bool fails_over = world->faults.begun > 0 &&
+                            driver->store->params.failover != DLAB_LEADER_FOLLOWER_STORE_FAILOVER_NONE &&
+                            awaits_failover(driver, world);
+    return fails_over + count_unapplied(driver, world);
 }
 
 /* Warn if the measurement ends before a failover is complete. Only a store that runs alone follows it to its
@@ -505,6 +522,11 @@ void dlab_leader_follower_store_driver_measured(void *arg, dlab_world *world, in
     const double measured_seconds = dlab_seconds(now - driver->from);
     (void)dlab_leader_follower_store_read_operations(driver, end, true);
     driver->over = true;
+    dlab_following_terms terms = { .arrivals_end_ns = end };
+    dlab_terms_allow_for_faults(&terms, &world->faults);
+    driver->faults_end = terms.faults_end_ns;
+    driver->lag_until = end;
+    driver->lag_end = driver->end;
     warn_of_pending_failover(driver, world);
     warn_on_test_bed(driver, world);
     dlab_leader_follower_store_outage_end_silence(&driver->outage, end);

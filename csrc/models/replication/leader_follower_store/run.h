@@ -77,6 +77,10 @@ typedef struct dlab_leader_follower_store_driver {
     int64_t leaders_counted_at, two_leaders_ns, fell_back_at, fallback_ns, leaderless;
     bool measuring, over;            /* measurement has begun; it has ended */
     int64_t healed_at, failed_begun; /* when faults end; when the newest operation that failed began */
+    /* Once measurement has ended, the writes accepted by `lag_until` (-1: none) are followed to the followers.
+     * The log then had `lag_end` entries. A follower that is out of reach may return until `faults_end`. */
+    int64_t lag_until, faults_end;
+    uint32_t lag_end;
     dlab_client *speaking;
     struct calm_run *calm;           /* see calm.h; NULL: all events are in the world */
     dlab_histogram_block lags, ages; /* for the metrics lag and staleness */
@@ -147,7 +151,7 @@ int dlab_leader_follower_store_driver_heal(dlab_leader_follower_store_driver *dr
                                            int64_t heal_time);
 
 /* Hooks for the trial (distlab/trial.h) and its dlab_client_watch. */
-uint64_t dlab_leader_follower_store_driver_failing_over(void *arg, const dlab_world *world);
+uint64_t dlab_leader_follower_store_driver_open_work(void *arg, const dlab_world *world);
 int dlab_leader_follower_store_driver_begin(void *arg, dlab_world *world);
 int dlab_leader_follower_store_driver_output(void *arg, dlab_world *world, uint32_t node,
                                              const dlab_output *output);

@@ -171,7 +171,7 @@ static inline void follow_user(dlab_multi_region_monitor *monitor, const dlab_wo
 {
     dlab_multi_region_user_state *user = &monitor->users[node - monitor->store->first_client];
     const int64_t now = dlab_world_now(world);
-    if (monitor->is_over) return;
+    if (monitor->is_over && !user->waits) return;
     if (note == DLAB_MULTI_REGION_NOTE_INVOKE) {
         begin_operation(monitor, user, now);
         user->waits = true;
@@ -184,6 +184,7 @@ static inline void follow_user(dlab_multi_region_monitor *monitor, const dlab_wo
     user->waits = false;
     if (retry > 0 && !failed && now - user->begun > retry) count_long_wait(monitor, user, now, true);
     end_operation(monitor, user, client->kind, failed);
+    if (monitor->is_over) begin_operation(monitor, user, now);
 }
 
 /* Track a user's operation like follow_user, and also record it in the tables and the scene. */
@@ -280,11 +281,21 @@ void dlab_multi_region_monitor_measured(void *arg, dlab_world *world, int64_t en
     dlab_multi_region_monitor *monitor = arg;
     (void)end;
     monitor->is_over = true;
+    monitor->over_at = dlab_world_now(world);
+    dlab_cut_short(monitor->ctx,
+                   awaits_operators(monitor->store, world) && !dlab_in_recurring_fault(&world->faults),
+                   "before a manual failover", "downtime and recovery_time");
+    (void)dlab_intervals_close(&monitor->intervals, monitor->over_at); /* an error stays in the context */
+}
+
+/* A user counts until the end of the measurement, or of the operation that was then in progress. */
+static void count_downtime(dlab_multi_region_monitor *monitor)
+{
     const uint32_t clients = monitor->store->clients.clients;
-    const int64_t now = dlab_world_now(world);
     double down = 0, by_region[DLAB_MULTI_REGION_REGIONS_MAX] = { 0 };
     for (uint32_t k = 0; k < clients; k++) {
         dlab_multi_region_user_state *user = &monitor->users[k];
+        const int64_t now = user->begun > monitor->over_at ? user->begun : monitor->over_at;
         if (user->waits) count_long_wait(monitor, user, now, false);
         begin_operation(monitor, user, now);
         down += dlab_seconds(user->down);
@@ -292,19 +303,16 @@ void dlab_multi_region_monitor_measured(void *arg, dlab_world *world, int64_t en
         const int64_t again = user->again != 0 ? user->again : now;
         if (user->hit) dlab_histogram_record(&monitor->metrics->recovery_time, again - monitor->lost_at);
     }
-    dlab_cut_short(monitor->ctx,
-                   awaits_operators(monitor->store, world) && !dlab_in_recurring_fault(&world->faults),
-                   "before a manual failover", "downtime and recovery_time");
     monitor->metrics->downtime = clients > 0 ? down / clients : 0;
     monitor->metrics->availability =
         (dlab_ratio){ monitor->between, monitor->between + monitor->metrics->downtime };
     for (uint32_t i = 0; i < monitor->store->regions; i++)
         monitor->rows[i].downtime = (dlab_ratio){ by_region[i], monitor->store->users[i] };
-    (void)dlab_intervals_close(&monitor->intervals, now); /* an error stays in the context */
 }
 
 int dlab_multi_region_monitor_end(dlab_multi_region_monitor *monitor, dlab_world *world)
 {
+    count_downtime(monitor);
     monitor->metrics->lost += dlab_multi_region_lost(world->ghost);
     for (uint32_t i = 0;
          dlab_wants(monitor->ctx, DLAB_MULTI_REGION_USERS_TABLE) && i < monitor->store->regions; i++)

@@ -40,7 +40,7 @@ typedef struct dlab_multi_region_user_state {
     /* `failed` says whether the last operation failed. `kinds` is a bit set of the kinds of operation that
      * have failed and not succeeded since. */
     uint8_t failed, kinds;
-    bool waits;        /* an operation is in progress */
+    bool waits;        /* an operation that began in the measured time is in progress */
     bool hit, refused; /* the outage has affected this user; this operation was refused for overload */
 } dlab_multi_region_user_state;
 
@@ -52,7 +52,8 @@ typedef struct dlab_multi_region_monitor {
     double between;        /* s between losses of regions */
     double interval;
     dlab_trial *trial;
-    bool is_over; /* the measurement has ended */
+    bool is_over;    /* the measurement has ended */
+    int64_t over_at; /* ns: when it did */
     bool has_stopped_users;
     int64_t moving_until; /* ns: until when the new home of some keys may not know of their move */
     dlab_ctx *ctx;
@@ -81,13 +82,13 @@ void dlab_multi_region_show_operation(dlab_multi_region_monitor *monitor, const 
 /* The `after` hook while a scene is recorded. It shows which acknowledged writes are copied or lost. */
 bool dlab_multi_region_monitor_show(void *monitor, dlab_world *world);
 
-/* Compute the downtime when the measurement ends. */
+/* End the measurement. Only the operations that are in progress still add to the downtime. */
 void dlab_multi_region_monitor_measured(void *monitor, dlab_world *world, int64_t end);
 
 /* The hook `open`: 1 while the keys of the lost region are yet to move. */
 uint64_t dlab_multi_region_monitor_failing_over(void *monitor, const dlab_world *world);
 
-/* At the end of the run, count the lost writes and emit the tables. */
+/* At the end of the run, count the downtime and the lost writes, and emit the tables. */
 int dlab_multi_region_monitor_end(dlab_multi_region_monitor *monitor, dlab_world *world);
 
 #endif

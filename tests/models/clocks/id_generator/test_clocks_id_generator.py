@@ -161,7 +161,7 @@ def test_two_workers_share_an_id_for_two_milliseconds() -> None:
 def test_a_worker_issues_4096_ids_a_millisecond() -> None:
     common: dict[str, Any] = {"generators": 1, "arrival_rate": 2e7, "ids": 409_600}
     with pytest.warns(dl.DistlabWarning, match="1 generator can make 4.096e\\+06 ids a second"):
-        run = dl.run(MODEL, **common)
+        run = dl.run(MODEL, **common | {"arrival_rate": 5e6})
     assert 4.096e6 <= run.throughput <= 4.096e6 * 1.02  # the last millisecond has only begun
     assert run.duplicates == 0
     with pytest.warns(dl.DistlabWarning, match="ahead of the clock"):

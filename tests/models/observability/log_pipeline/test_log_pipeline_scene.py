@@ -23,7 +23,8 @@ def test_every_line_is_in_one_place_or_lost(source):
             assert sum(places) + staged.state(-1, "missing", time) == kept, staged
             row = run.tables["timeline"][time - 1]
             assert places[:2] == [row["unread"], row["buffered"]], staged
-        assert lines_in(staged, "stored", 1, 30) == staged.state(-1, "received", 30) == run.lines_sent, staged
+        stored = lines_in(staged, "stored", 1, staged.end)
+        assert stored == staged.state(-1, "received", staged.end) == run.lines_sent, staged
         reasons = {event.reason for event in staged.events if event.kind == "loses"}
         assert ("rotated" in reasons) == (run.lines_rotated > 0), staged
         assert ("abandoned" in reasons) == (run.lines_abandoned > 0), staged
@@ -40,7 +41,8 @@ def test_a_socket_drops_lines_that_are_too_many_for_an_empty_buffer():
 
 
 def test_lines_that_still_wait_are_not_told_as_stored():
-    staged = Staged(NAME, 1, example(NAME) | {"agent_buffer": 1e5, "agent_bandwidth": 100})
+    dead_store = {"faults": "kind=crash, node=store, at=5", "flush_retries": None}
+    staged = Staged(NAME, 1, example(NAME) | {"agent_buffer": 1e5} | dead_store)
     pending = staged.run().lines_pending
     assert pending > 1 and f"{pending:.0f} lines still wait" in staged.scene.moments[-1].caption
 

@@ -146,7 +146,7 @@ def test_the_agent_loses_the_same_lines_as_an_event_simulation(source: str) -> N
 
 def test_a_file_that_is_never_rotated_loses_nothing() -> None:
     run = dl.run(MODEL, **BURST, rotate_size=None, seed=1)
-    assert run.lost_line_share == 0 < run.lines_pending
+    assert run.lost_line_share == run.lines_pending == 0 and run.lines_sent == run.lines_written
 
 
 @pytest.mark.exact_rows
