@@ -213,11 +213,10 @@ CASES = {
         failed=counts("aborts", "inconsistent"),
     ),
     "transactions.engine": Case(
-        {"transaction_count": 200, "service": "20ms", "max_attempts": 1},
+        {"transaction_count": 200, "service": "20ms", "max_attempts": 1, "concurrency": 5},
         SLOW,
         given("transaction_count"),
         failed=counts("aborts"),
-        faults=("crash", "late pause"),
     ),
     "transactions.saga": Case(
         {"sagas": 200, "arrival_rate": 50, "step_time": "5ms"},
@@ -235,10 +234,11 @@ EXEMPT = {
     "services.overload_fluid": "a fixed point",
     "services.rate_limiter": "it decides each request when it arrives",
     "caching.eviction": "a lookup takes no time",
-    "clocks.id_generator": "the time of an identifier is computed when it is asked for",
+    "clocks.id_generator": "see test_following_of_observers.py",
     "observability.metric_store": "it counts samples",
     "observability.trace_pipeline": "its requests are those of services.graph",
-    "messaging.idempotent_consumer": "it counts effects",
+    "messaging.idempotent_consumer": "see test_messaging_idempotent_consumer_faults.py",
+    "messaging.stream_processor": "see test_messaging_stream_processor_faults.py",
     "messaging.schema_evolution": "it counts failures to decode",
 }
 
@@ -289,6 +289,30 @@ def test_every_arrival_has_one_outcome(model: str, trouble: str) -> None:
         assert unanswered == 0
     else:
         assert answered < offered, "a fault without an end was lifted"
+
+
+# Series that go on after the arrivals, because they show something that the arrivals only start.
+LONGER_SERIES = {
+    ("consensus.raft", "cluster"): "whether the servers agree within heal_time",
+    ("replication.leaderless_quorum_kv", "replicas"): "whether the replicas converge within heal_time",
+    ("replication.multi_leader_store", "sites"): "whether the sites converge within heal_time",
+    ("transactions.saga", "progress"): "a saga's timers can fire days after it began",
+    ("batch.dag", "series"): "these tasks are all there at once",
+    ("links.rpc_ambiguity", "series"): "each call waits for the one before",
+    ("transactions.engine", "series"): "each client's transaction waits for the one before",
+}
+
+
+@pytest.mark.parametrize("model", [model for model, case in CASES.items() if "late pause" in case.faults])
+def test_series_end_with_the_arrivals(model: str) -> None:
+    """The arrivals end after about 4 s, and the pause after 22 s."""
+    case = CASES[model]
+    series = [table.name for table in dl.models()[model].outputs if table.series]
+    with warnings.catch_warnings(action="ignore"):
+        faults = FAULTS["late pause"].format(node=case.node)
+        run = dl.run(model, **case.settings, faults=faults, keep=series, seed=1)
+    for name in series:
+        assert (run.table(name)["time"].max(initial=0) > 5) == ((model, name) in LONGER_SERIES), name
 
 
 @pytest.mark.parametrize(("model", "trouble"), TROUBLES)

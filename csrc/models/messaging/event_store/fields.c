@@ -200,7 +200,7 @@ const dlab_table dlab_event_store_tables[] = {
       .events = true },
     DLAB_HISTORY_TABLE,
     { .name = "series",
-      .doc = "Commands and reads over time.",
+      .doc = "Commands and reads over time, until the last command arrives.",
       .columns = series_columns,
       .row_size = sizeof(dlab_event_store_sample),
       .series = true },

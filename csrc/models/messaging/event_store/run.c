@@ -336,6 +336,14 @@ static void advance_series(simulation *s)
     }
 }
 
+/* The series ends when the last command arrives. */
+static void close_series(simulation *s)
+{
+    s->sample.nodes_up = 1 + s->p->projections - dlab_timeline_stopped(s->timeline, s->scheduler.now);
+    (void)dlab_intervals_close(&s->intervals, s->scheduler.now);
+    s->intervals.end = INT64_MAX;
+}
+
 int dlab_event_store_run(const dlab_event_store_params *p, int64_t aggregates_per_read,
                          dlab_event_store_bugs bugs, dlab_event_store_metrics *m, dlab_ctx *ctx)
 {
@@ -361,14 +369,11 @@ int dlab_event_store_run(const dlab_event_store_params *p, int64_t aggregates_pe
     for (dlab_event e; !ctx->err.code && !dlab_step(ctx, 1) && dlab_next(&s.scheduler, end, &e);) {
         advance_series(&s);
         handlers[e.kind](&s, e.node);
+        if (e.kind == ARRIVE && e.node == p->commands) close_series(&s);
     }
     if (s.scheduler.now == DLAB_TIME_MAX)
         (void)dlab_fail(&ctx->err, DLAB_ELIMIT,
                         "the run needs more than 146 years of simulated time: use fewer commands or events");
-    if (!ctx->err.code) {
-        s.sample.nodes_up = 1 + p->projections - dlab_timeline_stopped(s.timeline, s.scheduler.now);
-        (void)dlab_intervals_close(&s.intervals, s.scheduler.now);
-    }
     for (uint32_t key = 0; !ctx->err.code && key < p->aggregates; key++) audit_stream(&s, key);
     m->unanswered = (dlab_ratio){ (double)p->commands - m->success_ratio.den, (double)p->commands };
     m->success_ratio.den = (double)p->commands;

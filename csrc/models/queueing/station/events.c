@@ -205,6 +205,7 @@ static __attribute__((noinline)) void mark_window(events *v, bool opens)
     m->busy = dlab_servers_used(&v->servers) - m->busy;
     dlab_load_end(v->ctx, dlab_seconds(now_of(v))); /* the last job sets the last mark */
     if (v->pool == NULL) v->next_mark = v->jobs - 1;
+    if (!opens && m->cuts_stays && v->series != NULL) dlab_queue_series_end_at(v->series, m->until);
     if (opens || v->load != DLAB_LOAD_CLOSED) return;
 
     /* A client that has waited since the warm-up has no measured job, so follow the one that it has. */

@@ -172,7 +172,8 @@ const dlab_table dlab_station_outputs[] = {
       .row_size = sizeof(dlab_served_job),
       .events = true },
     { .name = "queue_length",
-      .doc = "Number of jobs over time, including the warm-up.",
+      .doc = "Number of jobs over time, including the warm-up. Under faults or overload, it ends with "
+             "the last arrival.",
       .columns = queue_columns,
       .row_size = sizeof(dlab_queue_change),
       .series = true },

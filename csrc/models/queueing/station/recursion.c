@@ -337,5 +337,6 @@ int dlab_station_by_recursion(const dlab_station_setup *setup, dlab_measure *m, 
     record_kept(s, latency);
     m->until = s->now;
     m->busy += m->work_sum - remaining_work(s);
+    if (m->cuts_stays && s->series != NULL) dlab_queue_series_end_at(s->series, m->until);
     return s->series != NULL ? dlab_queue_series_close(s->series, ctx) : DLAB_OK;
 }

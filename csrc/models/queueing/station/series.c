@@ -20,6 +20,7 @@ struct dlab_queue_series {
     size_t count, capacity;
     dlab_queue_change now;
     int64_t at; /* instant of the row not yet emitted; -1: none */
+    int64_t until;
 };
 
 dlab_queue_series *dlab_queue_series_open(dlab_ctx *ctx, int k)
@@ -27,6 +28,7 @@ dlab_queue_series *dlab_queue_series_open(dlab_ctx *ctx, int k)
     dlab_queue_series *s = dlab_alloc(ctx, 1, sizeof *s);
     if (s == NULL) return NULL;
     s->table = k;
+    s->until = INT64_MAX;
     s->capacity = 64;
     s->heap = dlab_alloc(ctx, s->capacity, sizeof *s->heap);
     return s->heap == NULL ? NULL : s;
@@ -54,6 +56,7 @@ static int emit(dlab_queue_series *s, dlab_ctx *ctx)
 /* Count a change at this instant; the instant before it is complete. */
 int dlab_queue_series_change(dlab_queue_series *s, dlab_ctx *ctx, int64_t at, int queue, int system)
 {
+    if (at > s->until) return DLAB_OK;
     if (at != s->at && s->at >= 0 && emit(s, ctx)) return ctx->err.code;
     s->at = at;
     s->now.queue_length += queue;
@@ -81,8 +84,11 @@ int dlab_queue_series_job(dlab_queue_series *s, dlab_ctx *ctx, int64_t arrival, 
     return push(s, ctx, (change){ departure, true });
 }
 
+void dlab_queue_series_end_at(dlab_queue_series *s, int64_t time) { s->until = time; }
+
 int dlab_queue_series_close(dlab_queue_series *s, dlab_ctx *ctx)
 {
-    if (apply_until(s, ctx, INT64_MAX)) return ctx->err.code;
+    if (apply_until(s, ctx, s->until)) return ctx->err.code;
+    if (s->until != INT64_MAX && dlab_queue_series_change(s, ctx, s->until, 0, 0)) return ctx->err.code;
     return s->at >= 0 ? emit(s, ctx) : DLAB_OK;
 }

@@ -22,6 +22,9 @@ int dlab_queue_series_job(dlab_queue_series *s, dlab_ctx *ctx, int64_t arrival, 
 /* Add `queue` and `system` to the two counts at this time. Times must not decrease. */
 int dlab_queue_series_change(dlab_queue_series *s, dlab_ctx *ctx, int64_t time, int queue, int system);
 
+/* Leave out the changes after this time, which must not precede one that was added. */
+void dlab_queue_series_end_at(dlab_queue_series *s, int64_t time);
+
 /* Emit the remaining changes. */
 int dlab_queue_series_close(dlab_queue_series *s, dlab_ctx *ctx);
 

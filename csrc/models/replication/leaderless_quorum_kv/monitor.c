@@ -436,8 +436,8 @@ int dlab_leaderless_quorum_kv_monitor_event(void *monitor, dlab_world *world, co
         self->m->divergent_fraction.num += (double)row->divergent;
         self->m->divergent_fraction.den += self->kv->clients.keys;
     }
-    if (dlab_emit_throughput(world, DLAB_LEADERLESS_QUORUM_KV_OPERATIONS_TABLE, self->sample_interval,
-                             &self->completed_since_sample))
+    if (!self->over && dlab_emit_throughput(world, DLAB_LEADERLESS_QUORUM_KV_OPERATIONS_TABLE,
+                                            self->sample_interval, &self->completed_since_sample))
         return self->ctx->err.code;
     return dlab_world_at(world, event->time + dlab_ns(self->sample_interval), EVENT_SAMPLE, 0, 0, 0);
 }

@@ -339,7 +339,8 @@ int dlab_multi_leader_store_monitor_event(void *monitor, dlab_world *world, cons
         self->metrics->divergent_fraction.num += (double)row.divergent;
         self->metrics->divergent_fraction.den += keys;
     }
-    if (dlab_emit_throughput(world, DLAB_MULTI_LEADER_STORE_OPERATIONS_TABLE, self->sample_interval,
+    if (event->time <= self->until &&
+        dlab_emit_throughput(world, DLAB_MULTI_LEADER_STORE_OPERATIONS_TABLE, self->sample_interval,
                              &self->completed_since_sample))
         return self->ctx->err.code;
     return dlab_world_at(world, event->time + dlab_ns(self->sample_interval), EVENT_SAMPLE, 0, 0, 0);

@@ -100,7 +100,7 @@ const dlab_field dlab_atomic_commit_fields[] = {
     DLAB_FIELD(fields_params, interval, DLAB_READINGS_INTERVAL, .low = 0.01, .high = 10, .group = "Run",
                .label = "Series interval",
                .doc = "Length of one interval of the series. None: a hundredth of the time in which "
-                      "transactions arrive, and at least a tenth of timeout."),
+                      "transactions arrive; for a single one, a tenth of timeout."),
     DLAB_END,
 };
 
@@ -190,7 +190,7 @@ const dlab_table dlab_atomic_commit_tables[] = {
       .columns = interval_columns,
       .row_size = sizeof(dlab_atomic_commit_interval) },
     { .name = "series",
-      .doc = "The whole run over time, including the wait for open transactions.",
+      .doc = "The run over time, until the last transaction arrives; for a single one, until the run ends.",
       .columns = series_columns,
       .row_size = sizeof(dlab_atomic_commit_series_row),
       .series = true },

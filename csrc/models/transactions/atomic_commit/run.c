@@ -214,7 +214,7 @@ static int read_series(commit_run *s)
                                                 .throughput.num = (double)s->m->latency.count,
                                                 .in_doubt.num = (double)s->doubts / s->rules.participants,
                                                 .nodes_up.num = dlab_nodes_up(&s->world, s->protocol.nodes) };
-    return dlab_readings_take(&s->series, now(s), &row);
+    return now(s) <= s->measured_until ? dlab_readings_take(&s->series, now(s), &row) : DLAB_OK;
 }
 
 /* Like dlab_world_step. A run of a swarm ends at its first violation. */
@@ -307,7 +307,8 @@ static int measure(commit_run *s)
         s->timeline[k].time = (double)k * s->interval;
         if (dlab_emit(s->ctx, COMMIT_TIMELINE, &s->timeline[k])) return s->ctx->err.code;
     }
-    if (dlab_wants(s->ctx, COMMIT_SERIES) && dlab_readings_close(&s->series, now(s))) return s->ctx->err.code;
+    const int64_t end = s->arrived > 1 ? s->last_arrival : now(s);
+    if (dlab_wants(s->ctx, COMMIT_SERIES) && dlab_readings_close(&s->series, end)) return s->ctx->err.code;
     return dlab_world_finish(&s->world);
 }
 
@@ -326,7 +327,8 @@ static int open_run(commit_run *s)
         s->timeline = dlab_alloc(ctx, COMMIT_INTERVALS, sizeof *s->timeline);
     if (dlab_wants(ctx, COMMIT_SERIES))
         (void)dlab_readings_open(&s->series, ctx, COMMIT_SERIES, s->p->interval,
-                                 fmax(s->interval * COMMIT_INTERVALS, 10 * s->p->timeout));
+                                 s->p->transaction_count > 1 ? s->interval * COMMIT_INTERVALS
+                                                             : 10 * s->p->timeout);
     if (ctx->err.code != DLAB_OK ||
         dlab_sampler_init_optional(&s->restart, &s->p->restart, ctx->pool, &ctx->arena, &ctx->err))
         return ctx->err.code;

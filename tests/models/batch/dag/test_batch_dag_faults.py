@@ -71,3 +71,13 @@ def test_every_task_commits_once_under_all_faults(how):
         same = attempts["worker"][1:] == attempts["worker"][:-1]
         assert (attempts["start"][1:] >= attempts["end"][:-1])[same].all()
         assert run.violations == 0 and run.crashes > 0
+
+
+@pytest.mark.parametrize("lasts", [", duration=20s", ""])
+def test_the_rates_of_a_stream_end_with_its_arrivals(lasts):
+    """Tasks arrive for about 4 s, and the workers stop after 2 s."""
+    stream = {"jobs": 1, "tasks": 400, "arrival_rate": 100, "workers": 4, "task_time": "10ms"}
+    faults = "kind=pause, node=each, time=2s" + lasts
+    run = dl.run(MODEL, **stream, faults=faults, keep="series", seed=1)
+    assert run.throughput == pytest.approx(50, rel=4 / 200**0.5)
+    assert 3 < run.table("series")["time"][-1] < 5

@@ -16,7 +16,8 @@ def test_the_series_adds_up_to_the_events():
     series, times = found.table("series"), found.table("events")["time"]
     counts = np.bincount((times // 0.5).astype(int), minlength=len(series))
     assert series["throughput"][:-1] * 0.5 == pytest.approx(counts[:-1])
-    assert series["queue_length"][-1] == 0 and set(series["nodes_up"]) == {4}
+    assert series["queue_length"][:-1] == pytest.approx(np.cumsum(series["offered"] * 0.5 - counts)[:-1])
+    assert set(series["nodes_up"]) == {4}
 
 
 @pytest.mark.parametrize("kind", ["crash", "pause"])

@@ -72,7 +72,8 @@ def test_the_jobs_give_the_metrics_under_many_faults(discipline, more):
     assert run.latency_mean == pytest.approx(stays[served].mean())
     end = rows["arrival"].max()
     assert run.in_system_mean == pytest.approx(np.minimum(stays, end - rows["arrival"]).sum() / end, rel=1e-6)
-    assert run.tables["queue_length"]["in_system"][-1] == 0
+    last = run.tables["queue_length"][-1]
+    assert (last["time"], last["in_system"]) == (pytest.approx(end), np.sum(rows["departure"] > end))
 
 
 @pytest.mark.parametrize("load", ["open", "closed", "partly_open", "paced", "pooled"])

@@ -254,12 +254,18 @@ def test_a_crash_between_prepare_and_commit_blocks(protocol: str) -> None:
 
 def test_the_series_adds_up_to_the_metrics():
     kept = ["series", "trace"]
-    run = dl.run(VETOED, transaction_count=200, crash_step="send_commit", restart=3, keep=kept)
-    series = run.table("series")
-    lengths = np.diff(series["time"], append=run.table("trace")["time"][-1])
-    assert lengths @ series["arrival_rate"] == pytest.approx(200)
-    assert lengths @ series["throughput"] == pytest.approx(run.committed)
-    doubts = run.histogram("doubt_time")[1].sum() / 3  # of one participant
-    assert lengths @ series["in_doubt"] == pytest.approx(doubts * run.doubt_time_mean)
-    assert lengths @ (6 - series["nodes_up"]) == pytest.approx(3)
+    crash = {"crash_step": "send_commit", "restart": 3, "keep": kept}
+    one = dl.run(VETOED, **ONE, **crash)
+    series = one.table("series")
+    lengths = np.diff(series["time"], append=one.table("trace")["time"][-1])
+    assert lengths @ series["throughput"] == pytest.approx(one.committed)
+    doubts = one.histogram("doubt_time")[1].sum() / 3  # of one participant
+    assert lengths @ series["in_doubt"] == pytest.approx(doubts * one.doubt_time_mean)
+    assert lengths @ (4 - series["nodes_up"]) == pytest.approx(3)
+
+    # With more, it ends at the last arrival, as the metrics do.
+    run = dl.run(VETOED, transaction_count=200, **crash, interval=1000)
+    (whole,) = run.table("series")
+    assert (whole["throughput"], whole["in_doubt"]) == pytest.approx((run.throughput, run.in_doubt))
+    assert whole["arrival_rate"] == pytest.approx(run.params["arrival_rate"], rel=4 / 200**0.5)
     assert run.timeouts > 0 == dl.run(VETOED, **ONE).timeouts

@@ -173,7 +173,8 @@ const dlab_field dlab_dag_metric_fields[] = {
                .doc = "Work divided by the makespan."),
     DLAB_FIELD(metrics, efficiency, MULTIPLE, .label = "Parallel efficiency (%)",
                .doc = "Speed-up divided by the number of workers."),
-    DLAB_FIELD(metrics, utilisation, DLAB_MEASURED_SHARE, .doc = "Share of the time that workers are busy."),
+    DLAB_FIELD(metrics, utilisation, DLAB_MEASURED_SHARE,
+               .doc = "Share of the time that workers are busy, over the same time as throughput."),
     DLAB_FIELD(metrics, idle_fraction, DLAB_MEASURED_SHARE, .label = "Idle worker time",
                .doc = "Share of the time that they are not."),
     DLAB_FIELD(metrics, worker_time, MEASURED, .label = "Worker time per job",
@@ -195,7 +196,8 @@ const dlab_field dlab_dag_metric_fields[] = {
                .doc =
                    "Young's estimate of the best checkpoint_interval: sqrt(2 checkpoint_time / crash_rate)."),
     DLAB_FIELD(metrics, throughput, DLAB_MEASURED_RATE, .group = "Output",
-               .doc = "Items that leave the last stages per second of makespan."),
+               .doc = "Items that leave the last stages per second of makespan. With an arrival_rate and no "
+                      "barrier, only the time until the last task arrives counts."),
     DLAB_FIELD(metrics, out_of_order, DLAB_MEASURED_SHARE, .label = "Items out of order",
                .doc = "Share of the items that leave a last stage after one with a higher number."),
     DLAB_FIELD(metrics, success_ratio, DLAB_MEASURED_SHARE, .label = "Successful tasks",
@@ -285,7 +287,7 @@ const dlab_table dlab_dag_tables[] = {
     DLAB_ROWS(stage_totals, "What went into each stage of the first job, and what became of it."),
     DLAB_ROWS(flows, "Items between the stages of the first job."),
     { .name = "series",
-      .doc = "The first job in each interval.",
+      .doc = "The first job in each interval, over the same time as throughput.",
       .columns = series_columns,
       .row_size = sizeof(series_row),
       .series = true },

@@ -145,7 +145,8 @@ typedef struct job {
         double busy, wasted;
         size_t counted; /* commits that are in the series */
         dlab_handle speculation;
-        bool is_stuck; /* tasks wait for workers that are down for good */
+        bool is_stuck;  /* tasks wait for workers that are down for good */
+        bool has_rates; /* they have been counted */
     } now;
     dlab_retry_calls *retries;
 } job;

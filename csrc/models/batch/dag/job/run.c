@@ -97,6 +97,36 @@ static void sample_backlogs(const job *j, dlab_backlog_trend *trends)
     }
 }
 
+static void add_parts(dlab_ratio *ratio, double part, double whole)
+{
+    ratio->num += part;
+    ratio->den += whole;
+}
+
+/* Count the throughput and the use of the workers up to now, and end the series. */
+static void count_rates(job *j)
+{
+    const double length = dlab_seconds(j->scheduler.now), offered = (double)j->p->workers * length;
+    double busy = j->now.busy;
+    for (const job_worker *w = j->workers; w < j->workers + j->p->workers; w++)
+        if (w->task != NOBODY) busy += fmax(0, dlab_seconds(j->scheduler.now - w->start));
+    busy = fmin(busy, offered); /* rounding must not take it above the offered time */
+    add_parts(&j->m->utilisation, busy, offered);
+    add_parts(&j->m->idle_fraction, offered - busy, offered);
+    if (length > 0) add_parts(&j->m->throughput, (double)j->now.results, length);
+    if (j->series.end != INT64_MAX) close_intervals(j, j->scheduler.now);
+    j->series.end = INT64_MAX;
+    j->now.has_rates = true;
+}
+
+/* Has the last task of a stream arrived? A job with a barrier is none: its work goes on after that. */
+static bool has_stream_ended(const job *j)
+{
+    for (const job_stage *s = j->stages; s < j->stages + j->plan->count; s++)
+        if (s->spec->inputs == 0 ? !s->now.closed : s->spec->row.input == JOB_BARRIER) return false;
+    return true;
+}
+
 /* The dispatcher runs only after all events with the same time have been handled. */
 static void simulate(job *j)
 {
@@ -118,6 +148,7 @@ static void simulate(job *j)
             dlab_scene_state(j->scene, event.time, event.node, "status=up");
         if (event.kind == EVENT_ARRIVAL) dlab_dag_arrive(j, event.node);
         if (event.kind == EVENT_ARRIVAL && trends != NULL) sample_backlogs(j, trends);
+        if (event.kind == EVENT_ARRIVAL && !j->now.has_rates && has_stream_ended(j)) count_rates(j);
         if (event.kind == EVENT_RETRY) dlab_dag_retry(j, event.node);
         if (event.kind == EVENT_FAULT) dlab_dag_meet_faults(j);
     }
@@ -168,17 +199,12 @@ static double fold_tasks(job *j)
     return work;
 }
 
-static void add_parts(dlab_ratio *ratio, double part, double whole)
-{
-    ratio->num += part;
-    ratio->den += whole;
-}
-
 static void count_job(job *j)
 {
     dlab_dag_metrics *m = j->m;
     for (uint32_t k = 0; k < j->p->workers; k++)
         if (j->workers[k].task != NOBODY) dlab_dag_kill(j, k);
+    if (!j->now.has_rates && !j->now.is_stuck) count_rates(j);
     if (j->series.end != INT64_MAX) close_intervals(j, j->scheduler.now);
     const double work = fold_tasks(j), path = count_stages(j), workers = (double)j->p->workers;
     m->unanswered.den = m->success_ratio.den;
@@ -195,14 +221,11 @@ static void count_job(job *j)
     dlab_ratio_add(&m->graham_bound, (work - path) / workers + path, 1);
     dlab_ratio_add(&m->worker_time, busy, 1);
     add_parts(&m->straggler_share, dlab_seconds(j->scheduler.now - most), makespan);
-    add_parts(&m->utilisation, busy, offered);
-    add_parts(&m->idle_fraction, offered - busy, offered);
     add_parts(&m->wasted_fraction, fmin(j->now.wasted, busy), busy);
     if (j->scene != NULL) dlab_dag_show_end(j);
     if (makespan > 0) {
         add_parts(&m->speedup, work, makespan);
         add_parts(&m->efficiency, work, offered);
-        add_parts(&m->throughput, (double)j->now.results, makespan);
     }
     if (j->plan->ended != NULL) j->plan->ended(j->plan->data);
 }
