@@ -41,10 +41,14 @@ func (a *agenda) at(time float64, action func()) {
 
 func (a *agenda) after(seconds float64, action func()) { a.at(a.now+seconds, action) }
 
+func (a *agenda) runNext() {
+	next := heap.Pop(&a.events).(event)
+	a.now = next.time
+	next.action()
+}
+
 func (a *agenda) runUntil(end float64) {
 	for len(a.events) > 0 && a.events[0].time < end {
-		next := heap.Pop(&a.events).(event)
-		a.now = next.time
-		next.action()
+		a.runNext()
 	}
 }

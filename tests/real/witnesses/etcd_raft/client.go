@@ -39,6 +39,9 @@ func (c *client) think() {
 	c.cluster.after(2*meanTime*rand.Float64(), func() {
 		isRead := harness.Chance(scenario.Number("read_fraction"))
 		op := &operation{client: c, isRead: isRead, began: c.cluster.now}
+		if c.cluster.measures(op.began) {
+			c.cluster.offered++
+		}
 		c.cluster.after(scenario.Number("timeout"), func() { op.end(false) })
 		op.attempt()
 	})
@@ -81,14 +84,14 @@ func (op *operation) end(hasSucceeded bool) {
 	op.client.think()
 
 	c := op.client.cluster
-	switch {
-	case c.now <= c.warmup:
-	case hasSucceeded:
-		c.succeeded++
-	default:
-		c.failed++
+	if hasSucceeded && c.measures(c.now) {
+		c.completed++
 	}
-	if hasSucceeded && op.began > c.warmup {
+	switch {
+	case !c.measures(op.began):
+	case !hasSucceeded:
+		c.failed++
+	default:
 		c.latencies = append(c.latencies, c.now-op.began)
 		if op.isRead {
 			c.readLatencies = append(c.readLatencies, c.now-op.began)

@@ -23,12 +23,18 @@ type cluster struct {
 	faults      harness.Plan // those that have begun
 	lastArrival [][]float64  // by sender and receiver
 	warmup      float64
+	duration    float64
 	delay       float64
 
 	// What happened after the warm-up.
-	elections, succeeded, failed, secondsLeaderless float64
-	latencies, readLatencies                        []float64
+	elections, completed, secondsLeaderless float64
+
+	// The operations that began in the measured time, however late they ended.
+	offered, failed          int
+	latencies, readLatencies []float64
 }
+
+func (c *cluster) measures(time float64) bool { return time > c.warmup && time <= c.duration }
 
 // send carries messages between members. Those of one link keep their order.
 func (c *cluster) send(from int, messages []raftpb.Message) {
@@ -137,6 +143,7 @@ func run(scenario *harness.Scenario) harness.Figures {
 		scenario: scenario,
 		members:  make([]*member, size),
 		warmup:   scenario.Number("warmup"),
+		duration: scenario.Number("duration"),
 		delay:    scenario.Number("delay"),
 	}
 	for number := range size {
@@ -150,17 +157,23 @@ func run(scenario *harness.Scenario) harness.Figures {
 		(&client{cluster: c, lastAsked: rand.IntN(size)}).think()
 	}
 	c.at(c.warmup+sampleInterval*rand.Float64(), c.sampleLeadership)
-	c.runUntil(scenario.Number("duration"))
+	c.runUntil(c.duration)
 
-	measured := scenario.Number("duration") - c.warmup
-	return harness.Figures{
-		"failed":            c.failed / (c.failed + c.succeeded),
-		"throughput":        c.succeeded / measured,
-		"latency_mean":      harness.Mean(c.latencies),
-		"read_latency_mean": harness.Mean(c.readLatencies),
-		"leaderless":        c.secondsLeaderless / measured,
-		"elections":         c.elections,
+	measured := c.duration - c.warmup
+	figures := harness.Figures{
+		"throughput": c.completed / measured,
+		"leaderless": c.secondsLeaderless / measured,
+		"elections":  c.elections,
 	}
+
+	// Follow the open operations to their outcome. Their timeouts make sure that each has one.
+	for c.failed+len(c.latencies) < c.offered {
+		c.runNext()
+	}
+	figures["failed"] = float64(c.failed) / float64(c.offered)
+	figures["latency_mean"] = harness.Mean(c.latencies)
+	figures["read_latency_mean"] = harness.Mean(c.readLatencies)
+	return figures
 }
 
 func main() { harness.Main(run) }
