@@ -37,6 +37,14 @@ static double measured_time(const dlab_ctx *ctx)
     return duration > warmup ? duration - warmup : duration;
 }
 
+/* The part of a rise that is explained: what is under way when the first quarter ends is longer than average,
+ * by variance / mean. A counted time ignores waits and retries, so it can explain only a small rise. */
+static double allowance_of(const dlab_ctx *ctx, double measured, double mean, double variance)
+{
+    const double allowance = (4 + 4.0 / 3) * variance / measured, small = 0.05 * mean;
+    return allowance > small && dlab_param_seconds(ctx->model, ctx->params, "duration") == 0 ? 0 : allowance;
+}
+
 /* NULL with the error set. */
 static dlab_trend_source *source_of(dlab_trends *t, dlab_ctx *ctx, const char *metric)
 {
@@ -75,14 +83,13 @@ void dlab_trends_note(dlab_ctx *ctx, const dlab_field *field, const dlab_histogr
     const double variance = h->count > 1 ? field->scale * field->scale * dlab_histogram_variance(h) : 0;
     const bool is_time = field->unit != NULL && strcmp(field->unit, "s") == 0;
     if (isnan(early)) early = mean;
-    /* What is under way when the first quarter ends is longer than average, by variance / mean. */
     t->runs.rows[t->runs.count - 1] =
         (dlab_trend){ .point = t->point,
                       .name = s->named.name,
                       .early = (float)early,
                       .late = (float)((4 * mean - early) / 3),
                       .deviation = (float)sqrt(variance),
-                      .allowance = is_time ? (float)((4 + 4.0 / 3) * variance / s->measured) : 0,
+                      .allowance = is_time ? (float)allowance_of(ctx, s->measured, mean, variance) : 0,
                       .shortfall = (float)t->shortfall };
 }
 

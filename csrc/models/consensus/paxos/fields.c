@@ -91,8 +91,9 @@ const dlab_field dlab_paxos_metric_fields[] = {
                .doc = "multi: entries without a command with which new leaders filled holes in the log."),
     DLAB_FIELD(dlab_paxos_metrics, undecided, DLAB_COUNTED, .label = "Undecided proposers",
                .doc = "single: number of proposers that have not learned the value within duration."),
-    DLAB_FIELD(dlab_paxos_metrics, timeouts, DLAB_COUNTED, .label = "Timed-out ballots",
-               .doc = "single: number of ballots that were given up because timeout had passed."),
+    DLAB_FIELD(
+        dlab_paxos_metrics, timeouts, DLAB_COUNTED, .label = "Timed-out ballots",
+        .doc = "single: number of ballots within duration that were given up because timeout had passed."),
     DLAB_FIELD(dlab_paxos_metrics, fault_count, DLAB_COUNTED, .label = "Injected faults",
                .doc = "Number of faults that began before the run ended."),
     DLAB_END,

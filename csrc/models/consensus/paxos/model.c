@@ -331,8 +331,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     if (has_long_snapshots(&group)) dlab_paxos_parcels_attach(&parcels, &core, &trial.world);
     const dlab_trial_series series = dlab_paxos_series(interval_of(settings, ctx->pool));
     const int code = dlab_trial_run_with(&trial, &series, ctx);
-    if (code == DLAB_OK && single)
-        measured->trial.success_ratio = dlab_paxos_driver_success(driver, &trial.world);
+    if (single) measured->trial.success_ratio = dlab_paxos_driver_success(driver, &trial.world);
     if (code == DLAB_OK && ctx->port != NULL) dlab_paxos_component_end(&component);
     if (has_long_snapshots(&group) && !group.has_machines)
         dlab_refuse_if_exhausted(ctx, (double)group.clients.keys * trial.servers, "copies of keys",

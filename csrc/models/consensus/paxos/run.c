@@ -154,6 +154,7 @@ int dlab_paxos_driver_output(void *arg, dlab_world *world, uint32_t node, const 
  * the wait before the next one. */
 void dlab_paxos_driver_count_timeout(dlab_paxos_driver *driver, const void *state, const dlab_input *input)
 {
+    if (driver->measurement_ended) return;
     driver->metrics->timeouts +=
         input->kind == DLAB_ON_TIMER && ((const paxos_proposer *)state)->phase != PAXOS_WAITING;
 }

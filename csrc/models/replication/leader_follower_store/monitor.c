@@ -11,21 +11,6 @@
 
 /* --- The true log, which is that of the newest leader */
 
-/* Return the length of the prefix that `log` shares with the true log. Two logs are equal up to their last
- * common write, so search backwards for it. Compare epochs too, because different leaders can put a resent
- * write at the same position. Skip the entries that begin an epoch: they all have the value 0. */
-uint32_t dlab_leader_follower_store_common_prefix(const dlab_leader_follower_store_driver *driver,
-                                                  const leader_follower_entry *log, uint32_t end)
-{
-    for (uint32_t position = end < driver->end ? end : driver->end; position > 0; position--) {
-        const uint32_t value = log[position].value;
-        if (value != 0 && driver->true_log[position] == value &&
-            driver->writes[value].epoch == log[position].epoch)
-            return position;
-    }
-    return 0;
-}
-
 /* A server has become leader, and its log becomes the true one. */
 static __attribute__((noinline)) void change_leader(dlab_leader_follower_store_driver *driver,
                                                     const dlab_world *world, uint32_t node,
@@ -370,17 +355,6 @@ int dlab_leader_follower_store_driver_end(dlab_leader_follower_store_driver *dri
         driver->metrics->conflicting += write->has_key && newest[write->key] > write->epoch;
     }
     return DLAB_OK;
-}
-
-/* The trial's `done` hook. If requests are rare, none may come after a failover. So a store that can take
- * writes again counts as recovered, unless an operation has failed since. */
-uint64_t dlab_leader_follower_store_driver_recovered(void *arg, const dlab_world *world)
-{
-    const dlab_leader_follower_store_driver *driver = arg;
-    const int64_t since =
-        driver->outage.down_until > driver->healed_at ? driver->outage.down_until : driver->healed_at;
-    return world->faults.begun > 0 && dlab_world_now(world) > driver->healed_at &&
-           driver->outage.service != DLAB_LEADER_FOLLOWER_STORE_DOWN && driver->failed_begun <= since;
 }
 
 /* Has a server that has not crashed lost contact with the leader? */

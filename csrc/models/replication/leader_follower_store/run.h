@@ -77,8 +77,8 @@ typedef struct dlab_leader_follower_store_driver {
     int64_t leaders_counted_at, two_leaders_ns, fell_back_at, fallback_ns, leaderless;
     bool measuring, over;            /* measurement has begun; it has ended */
     int64_t healed_at, failed_begun; /* when faults end; when the newest operation that failed began */
-    /* Once measurement has ended, the writes accepted by `lag_until` (-1: none) are followed to the followers.
-     * The log then had `lag_end` entries. A follower that is out of reach may return until `faults_end`. */
+    /* After the measurement, the writes accepted by `lag_until` (-1: none) are followed. The log then had
+     * `lag_end` entries. A follower that is out of reach may return until `faults_end`. */
     int64_t lag_until, faults_end;
     uint32_t lag_end;
     dlab_client *speaking;

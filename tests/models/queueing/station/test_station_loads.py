@@ -77,8 +77,11 @@ def test_little_law_and_bookkeeping_hold_on_every_run(discipline, name):
     inside = outcome != LOST
     left = ns(np.where(inside, jobs["departure"], jobs["arrival"]))
     time = np.diff(ns(series["time"]))
-    assert series["in_system"][-1] == series["queue_length"][-1] == 0
-    assert np.sum(series["in_system"][:-1] * time) == np.sum(left - arrival)
+    end = ns(series["time"])[-1]
+    is_overloaded = discipline == "lifo_preemptive" and end == arrival.max()  # the series then ends early
+    assert is_overloaded or series["in_system"][-1] == series["queue_length"][-1] == 0
+    assert series["in_system"][-1] == np.sum(left > end)
+    assert np.sum(series["in_system"][:-1] * time) == np.sum(np.minimum(left, end) - arrival)
     assert np.all(np.isnan(jobs["departure"]) == ~inside)
     assert np.all(np.isnan(jobs["start"]) == (outcome != SERVED))
     assert np.all(left >= arrival)
