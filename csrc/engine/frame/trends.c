@@ -17,11 +17,32 @@ static uint32_t hashed(uint32_t hash, const char *text)
     return hash;
 }
 
+/* The time that a run's number of arrivals takes; infinite if the model does not say. */
+static double counted_time(const dlab_ctx *ctx)
+{
+    const dlab_model *model = ctx->model;
+    if (model->time_scales == NULL || model->load.length == NULL) return INFINITY;
+    const dlab_member count = dlab_member_find(model->params, model->load.length);
+    const double rate = model->time_scales(ctx->params, ctx->pool).arrival_rate;
+    if (count.field == NULL || !(rate > 0) || isinf(rate)) return INFINITY;
+    return dlab_field_number(count.field, (const char *)ctx->params + count.base) / rate;
+}
+
 static double measured_time(const dlab_ctx *ctx)
 {
-    const double duration = ctx->port == NULL ? dlab_param_seconds(ctx->model, ctx->params, "duration") : 0;
-    const double warmup = duration > 0 ? dlab_param_seconds(ctx->model, ctx->params, "warmup") : 0;
-    return duration > warmup ? duration - warmup : duration > 0 ? duration : INFINITY;
+    if (ctx->port != NULL) return INFINITY;
+    const double duration = dlab_param_seconds(ctx->model, ctx->params, "duration");
+    if (duration == 0) return counted_time(ctx);
+    const double warmup = dlab_param_seconds(ctx->model, ctx->params, "warmup");
+    return duration > warmup ? duration - warmup : duration;
+}
+
+/* The part of a rise that is explained: what is under way when the first quarter ends is longer than average,
+ * by variance / mean. A counted time ignores waits and retries, so it can explain only a small rise. */
+static double allowance_of(const dlab_ctx *ctx, double measured, double mean, double variance)
+{
+    const double allowance = (4 + 4.0 / 3) * variance / measured, small = 0.05 * mean;
+    return allowance > small && dlab_param_seconds(ctx->model, ctx->params, "duration") == 0 ? 0 : allowance;
 }
 
 /* NULL with the error set. */
@@ -62,14 +83,13 @@ void dlab_trends_note(dlab_ctx *ctx, const dlab_field *field, const dlab_histogr
     const double variance = h->count > 1 ? field->scale * field->scale * dlab_histogram_variance(h) : 0;
     const bool is_time = field->unit != NULL && strcmp(field->unit, "s") == 0;
     if (isnan(early)) early = mean;
-    /* What is under way when the first quarter ends is longer than average, by variance / mean. */
     t->runs.rows[t->runs.count - 1] =
         (dlab_trend){ .point = t->point,
                       .name = s->named.name,
                       .early = (float)early,
                       .late = (float)((4 * mean - early) / 3),
                       .deviation = (float)sqrt(variance),
-                      .allowance = is_time ? (float)((4 + 4.0 / 3) * variance / s->measured) : 0,
+                      .allowance = is_time ? (float)allowance_of(ctx, s->measured, mean, variance) : 0,
                       .shortfall = (float)t->shortfall };
 }
 

@@ -3,27 +3,13 @@
 #include <math.h>
 
 #include "engine/sim/cut_short.h"
+#include "engine/sim/patience.h"
 #include "engine/sim/reach.h"
 #include "models/replication/leader_follower_store/run.h"
 #include "models/replication/leader_follower_store/internal.h"
 #include "models/replication/leader_follower_store/scene.h"
 
 /* --- The true log, which is that of the newest leader */
-
-/* Return the length of the prefix that `log` shares with the true log. Two logs are equal up to their last
- * common write, so search backwards for it. Compare epochs too, because different leaders can put a resent
- * write at the same position. Skip the entries that begin an epoch: they all have the value 0. */
-uint32_t dlab_leader_follower_store_common_prefix(const dlab_leader_follower_store_driver *driver,
-                                                  const leader_follower_entry *log, uint32_t end)
-{
-    for (uint32_t position = end < driver->end ? end : driver->end; position > 0; position--) {
-        const uint32_t value = log[position].value;
-        if (value != 0 && driver->true_log[position] == value &&
-            driver->writes[value].epoch == log[position].epoch)
-            return position;
-    }
-    return 0;
-}
 
 /* A server has become leader, and its log becomes the true one. */
 static __attribute__((noinline)) void change_leader(dlab_leader_follower_store_driver *driver,
@@ -76,10 +62,12 @@ static __attribute__((noinline)) void record_accepted(dlab_leader_follower_store
 static __attribute__((noinline)) void record_lag(dlab_leader_follower_store_driver *driver, int64_t now,
                                                  uint32_t node, uint32_t to)
 {
-    const bool is_measured = node != driver->leader && now >= driver->from && !driver->over;
+    const bool is_measured = node != driver->leader && now >= driver->from;
+    const int64_t until = driver->over ? driver->lag_until : INT64_MAX;
     for (uint32_t position = driver->applied[node] + 1;
          is_measured && position <= to && position <= driver->end; position++)
-        if (driver->accepted[position] >= driver->from && driver->true_log[position] != 0)
+        if (driver->accepted[position] >= driver->from && driver->accepted[position] <= until &&
+            driver->true_log[position] != 0)
             dlab_histogram_block_add(&driver->lags, &driver->metrics->lag, now - driver->accepted[position]);
     driver->applied[node] = to;
 }
@@ -369,17 +357,6 @@ int dlab_leader_follower_store_driver_end(dlab_leader_follower_store_driver *dri
     return DLAB_OK;
 }
 
-/* The trial's `done` hook. If requests are rare, none may come after a failover. So a store that can take
- * writes again counts as recovered, unless an operation has failed since. */
-uint64_t dlab_leader_follower_store_driver_recovered(void *arg, const dlab_world *world)
-{
-    const dlab_leader_follower_store_driver *driver = arg;
-    const int64_t since =
-        driver->outage.down_until > driver->healed_at ? driver->outage.down_until : driver->healed_at;
-    return world->faults.begun > 0 && dlab_world_now(world) > driver->healed_at &&
-           driver->outage.service != DLAB_LEADER_FOLLOWER_STORE_DOWN && driver->failed_begun <= since;
-}
-
 /* Has a server that has not crashed lost contact with the leader? */
 static bool misses_leader(const dlab_leader_follower_store_driver *driver, const dlab_world *world,
                           uint32_t node)
@@ -406,12 +383,26 @@ static bool awaits_failover(const dlab_leader_follower_store_driver *driver, con
     return missing >= store->majority || (alone && missing == store->servers - 1);
 }
 
-uint64_t dlab_leader_follower_store_driver_failing_over(void *arg, const dlab_world *world)
+/* Count the entries of the measured time that followers have yet to apply, and still can. */
+static uint64_t count_unapplied(const dlab_leader_follower_store_driver *driver, const dlab_world *world)
+{
+    const uint32_t end = driver->lag_end < driver->end ? driver->lag_end : driver->end;
+    uint64_t unapplied = 0;
+    for (uint32_t i = 0; i < driver->store->copies; i++) {
+        if (i == driver->leader || driver->applied[i] >= end) continue;
+        const bool is_in_reach = world->running[i] && !misses_leader(driver, world, i);
+        if (is_in_reach || dlab_world_now(world) <= driver->faults_end) unapplied += end - driver->applied[i];
+    }
+    return unapplied;
+}
+
+uint64_t dlab_leader_follower_store_driver_open_work(void *arg, const dlab_world *world)
 {
     const dlab_leader_follower_store_driver *driver = arg;
-    return world->faults.begun > 0 &&
-           driver->store->params.failover != DLAB_LEADER_FOLLOWER_STORE_FAILOVER_NONE &&
-           awaits_failover(driver, world);
+    const bool fails_over = world->faults.begun > 0 &&
+                            driver->store->params.failover != DLAB_LEADER_FOLLOWER_STORE_FAILOVER_NONE &&
+                            awaits_failover(driver, world);
+    return fails_over + count_unapplied(driver, world);
 }
 
 /* Warn if the measurement ends before a failover is complete. Only a store that runs alone follows it to its
@@ -505,6 +496,11 @@ void dlab_leader_follower_store_driver_measured(void *arg, dlab_world *world, in
     const double measured_seconds = dlab_seconds(now - driver->from);
     (void)dlab_leader_follower_store_read_operations(driver, end, true);
     driver->over = true;
+    dlab_following_terms terms = { .arrivals_end_ns = end };
+    dlab_terms_allow_for_faults(&terms, &world->faults);
+    driver->faults_end = terms.faults_end_ns;
+    driver->lag_until = end;
+    driver->lag_end = driver->end;
     warn_of_pending_failover(driver, world);
     warn_on_test_bed(driver, world);
     dlab_leader_follower_store_outage_end_silence(&driver->outage, end);
