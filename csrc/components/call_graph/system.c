@@ -403,8 +403,8 @@ static void warn_of_history(const dlab_call_graph *w, const dlab_pool *pool, dla
     if (!w->system->check_history ||
         (dlab_graph_read_fraction(w, pool) > 0 && reads_reach_component(w, pool)))
         return;
-    dlab_warn_about(to, DLAB_WARNING_SETTING, "check_history",
-                    "check_history can find nothing, because no read reaches a component");
+    dlab_warn_about(to, DLAB_WARNING_UNUSED, "check_history",
+                    "check_history has no effect unless reads reach a component");
 }
 
 static void warn_of_component(const dlab_call_graph *w, size_t i, const dlab_pool *pool, dlab_warnings *to)

@@ -39,7 +39,10 @@ static double find_only_value(const dlab_clause *test, const dlab_field *field, 
     /* A policy of the user comes after the choices, and is no value that can be filled in. */
     const int count = dlab_choices_count(field);
     const uint64_t built_in = count < 64 ? (UINT64_C(1) << count) - 1 : UINT64_MAX;
-    const uint64_t passing = built_in & (test->kind == DLAB_CLAUSE_NONE_OF ? ~test->mask : test->mask);
+    uint64_t passing = built_in & (test->kind == DLAB_CLAUSE_NONE_OF ? ~test->mask : test->mask);
+    /* The choice "both" would also bring a mechanism that nobody asked for. */
+    for (int k = 0; k < count && k < 64 && __builtin_popcountll(passing) > 1; k++)
+        if (strcmp(field->choices[k], "both") == 0) passing &= ~(UINT64_C(1) << k);
     if (__builtin_popcountll(passing) != 1) return NAN;
     if (field->type == DLAB_CHOICE) return __builtin_ctzll(passing);
     return test->kind == DLAB_CLAUSE_ONE_OF ? (double)((uint64_t)dlab_field_number(field, row) | passing)

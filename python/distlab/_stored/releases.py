@@ -64,6 +64,7 @@ CHANGES: list[Change] = [
     Change("0.6.0", "replication.causal_store", "heal_time", "0"),
     Change("0.6.0", "replication.crdt_replica", "heal_time", "30"),
     Change("0.6.0", "replication.multi_region", "outage", "300s"),
+    Change("0.6.0", "replication.multi_region", "regions", "3"),
     Change("0.6.0", "services.autoscaler", "min_replicas", "2"),
     Change("0.6.0", "services.autoscaler", "max_replicas", "100"),
     Change("0.6.0", "services.autoscaler", "deadline", "1"),

@@ -378,11 +378,14 @@ def test_a_generator_says_that_it_waits_out_a_step_back_of_its_clock():
     assert "when_exhausted=wait" in str(run)
 
 
-def test_a_fluid_says_that_it_misses_the_cold_starts_of_sparse_requests():
+def test_a_fluid_is_refused_where_it_would_miss_cold_starts_or_rejections():
     sparse = {"arrival_rate": 1 / 600, "min_replicas": 0, "profile": "steady", "duration": "24h"}
-    with pytest.warns(dl.DistlabWarning, match="misses those cold starts"):
-        fluid = dl.run("services.autoscaler", **sparse)
-    assert dl.run("services.autoscaler", **sparse, method="events").latency_mean > 100 * fluid.latency_mean
+    with pytest.raises(ValueError, match="misses those cold starts: use method=events"):
+        dl.run("services.autoscaler", **sparse)
+    with pytest.raises(ValueError, match="chance alone rejects requests"):
+        dl.run("services.autoscaler", queue=0)
+    warm = dl.run("services.autoscaler", **sparse | {"min_replicas": 1}, time_step=60)
+    assert dl.run("services.autoscaler", **sparse, method="events").latency_mean > 100 * warm.latency_mean
     assert not dl.run("services.autoscaler", **sparse | {"arrival_rate": 1}).warnings
 
 

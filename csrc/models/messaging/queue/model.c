@@ -119,7 +119,7 @@ static const dlab_when conditions[] = {
     DLAB_WHEN("timeout duplicate_window", ANSWERS_WAIT),
     DLAB_WHEN("duplicate_window", "timeout and (max_attempts > 1 or retry = own)"),
     DLAB_WHEN("max_attempts backoff* jitter retry*",
-              "queue or mode = rpc or (timeout and (" ANSWERS_WAIT "))"),
+              "upon (queue or mode = rpc or (timeout and (" ANSWERS_WAIT ")))"),
     DLAB_WHEN("stuck_at", "stuck_time"),
     DLAB_WHEN("dependency_fails_at", "dependency_outage"),
     DLAB_WHEN("crash_visible", "(crash_rate or crash_probability or faults.kind = crash) and "

@@ -228,10 +228,9 @@ static uint8_t filled_cells(const dlab_queueing_network_demand_row *row)
                      (row->patience.kind >= 0) << 3);
 }
 
-/* Warn of a row of `demands` that gives a setting which an earlier row gave for the same class and
- * station. */
-static void warn_of_repeated_demands(const params *settings, const dlab_queueing_network_layout *net,
-                                     dlab_ctx *ctx)
+/* Refuse a row of `demands` that gives a setting which an earlier row gave for its class and station. */
+static void refuse_repeated_demands(const params *settings, const dlab_queueing_network_layout *net,
+                                    dlab_ctx *ctx)
 {
     size_t count = 0;
     const dlab_queueing_network_demand_row *rows =
@@ -242,9 +241,9 @@ static void warn_of_repeated_demands(const params *settings, const dlab_queueing
         const uint32_t k = dlab_list_rows(ctx->pool, rows[i].station)[0];
         uint8_t *earlier = &filled[job_class * (uint32_t)net->stations + k];
         if (*earlier & filled_cells(&rows[i]))
-            dlab_happened(ctx, "demands.job_class", 1,
-                          "demands, row %zu replaces what an earlier row says of its job_class at %s", i,
-                          net->station[k].name.text);
+            (void)dlab_fail(&ctx->err, DLAB_EINVAL,
+                            "demands, row %zu repeats a setting of its job_class at %s; keep one of the rows",
+                            i, net->station[k].name.text);
         *earlier |= filled_cells(&rows[i]);
     }
 }
@@ -292,6 +291,6 @@ int dlab_queueing_network_evaluate(const params *settings, metrics *results, dla
     if (dlab_splitting_is_trial(ctx)) return DLAB_OK;
     if (settings->net.routes.count > 0) account_for_routes(settings, &net, ctx);
     if (settings->net.demands.count > 0) account_for_demands(settings, &net, ctx);
-    if (settings->net.demands.count > 1) warn_of_repeated_demands(settings, &net, ctx);
+    if (settings->net.demands.count > 1) refuse_repeated_demands(settings, &net, ctx);
     return report(&net, &solution, results, ctx);
 }

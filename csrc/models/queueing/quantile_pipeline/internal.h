@@ -20,6 +20,12 @@ typedef struct params {
     double duration;
 } params;
 
+/* Only clients that skip requests leave any out. Other points of a sweep would count slow ones twice. */
+static inline bool is_corrected(const params *settings)
+{
+    return settings->corrected && settings->traffic.load == DLAB_SEND_SKIPPING;
+}
+
 typedef struct metrics {
     double shown_quantile, true_quantile, quantile_low, quantile_high, quantile_error, rank_error,
         merge_error;

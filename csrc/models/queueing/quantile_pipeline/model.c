@@ -34,7 +34,7 @@ static const dlab_field param_fields[] = {
     DLAB_FIELD(params, corrected, .label = "Coordinated omission correction",
                .doc =
                    "Whether a recorded latency longer than a client's interval between requests adds those "
-                   "that the client left out, as HdrHistogram does. For load=skipping."),
+                   "that the client left out, as HdrHistogram does."),
     DLAB_GROUP(params, sketch, dlab_sketch_fields),
     DLAB_FIELD(params, quantile, .dflt = 0.99, .min = 0, .max = 1, .low = 0.5, .high = 0.9999,
                .group = "Dashboard", .label = "Quantile shown",
@@ -63,7 +63,8 @@ static const dlab_field param_fields[] = {
 };
 
 static const dlab_when conditions[] = {
-    DLAB_WHEN("clients", "load != open or corrected"),
+    DLAB_WHEN("clients", "load != open"),
+    DLAB_WHEN("corrected", "load = skipping"),
     DLAB_WHEN("measure", "load = paced or stall or faults"),
     DLAB_WHEN_END,
 };
@@ -159,18 +160,6 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     return dlab_sketch_check(&settings->sketch, pool, err);
 }
 
-static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *warning_list)
-{
-    const params *settings = params_;
-    (void)pool;
-    if (!settings->corrected || settings->traffic.load == DLAB_SEND_SKIPPING) return;
-    dlab_warn_about(
-        warning_list, DLAB_WARNING_SETTING, "corrected",
-        "corrected adds requests that a waiting client left out, but with load = %s none are left "
-        "out: slow requests count several times",
-        settings->traffic.load == DLAB_SEND_OPEN ? "open" : "paced");
-}
-
 static double steps(const void *params_, const dlab_pool *pool)
 {
     const params *settings = params_;
@@ -187,15 +176,14 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
     const params *settings = params_;
     const int32_t merge = DLAB_AGGREGATE_MERGE;
-    const bool known = settings->sketch.sketch == DLAB_SKETCH_EXACT && !settings->corrected &&
+    const bool known = settings->sketch.sketch == DLAB_SKETCH_EXACT && !is_corrected(settings) &&
                        (settings->aggregation == merge || isinf(settings->scrape_interval));
     for (int i = 0; i < 4; i++) values[i] = NAN;
     if (!dlab_assume(ctx, settings->faults.count == 0, NULL, "no faults")) return DLAB_OK;
     dlab_traffic users = settings->traffic;
     users.load = DLAB_SEND_OPEN;
     users.measure = DLAB_MEASURE_INTENDED_START;
-    dlab_assume(ctx, settings->traffic.load == DLAB_SEND_OPEN && !settings->corrected,
-                "shown_quantile latency_mean", "load = open, without correction");
+    dlab_assume(ctx, settings->traffic.load == DLAB_SEND_OPEN, "shown_quantile latency_mean", "load = open");
     dlab_assume(ctx, settings->traffic.stall == 0, "shown_quantile true_quantile", "no stall");
     dlab_assume(ctx, known, "shown_quantile", "sketch = exact, and aggregation = merge or a single scrape");
     dlab_explain_nan(ctx, "latency_mean true_latency_mean",
@@ -204,7 +192,7 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
         known ? dlab_traffic_quantile(&settings->traffic, settings->quantile, settings->aggregation, ctx)
               : NAN;
     values[1] = dlab_traffic_quantile(&users, settings->quantile, merge, ctx);
-    values[2] = settings->corrected ? NAN : dlab_traffic_mean(&settings->traffic, ctx);
+    values[2] = is_corrected(settings) ? NAN : dlab_traffic_mean(&settings->traffic, ctx);
     values[3] = dlab_traffic_mean(&users, ctx);
     return ctx->err.code;
 }
@@ -252,7 +240,6 @@ const dlab_model dlab_queueing_quantile_pipeline = {
     .outputs = output_tables,
     .bugs = bugs,
     .check = check,
-    .warn_all = warn,
     .steps = steps,
     .failures = "late 1-recorded",
     .course = "windows.true_quantile|shown_quantile windows.replies",

@@ -153,7 +153,7 @@ static size_t process_piece(pipeline *monitor, size_t from)
     dlab_sketch_clear(&monitor->piece);
     for (; i < monitor->measured.n_records && records[i].place == place; i++)
         if (record(monitor, records[i].latency) ||
-            (monitor->settings->corrected && record_omitted(monitor, records[i].latency)))
+            (is_corrected(monitor->settings) && record_omitted(monitor, records[i].latency)))
             return i;
     if (flush(monitor)) return i;
     const double quantile = monitor->aggregation == DLAB_AGGREGATE_MERGE
@@ -281,7 +281,7 @@ static int explain_memory(const pipeline *monitor)
 {
     dlab_ctx *ctx = monitor->ctx;
     const dlab_error cause = ctx->err;
-    if (cause.code != DLAB_ELIMIT || ctx->steps >= ctx->steps_max || !monitor->settings->corrected ||
+    if (cause.code != DLAB_ELIMIT || ctx->steps >= ctx->steps_max || !is_corrected(monitor->settings) ||
         monitor->settings->sketch.sketch != DLAB_SKETCH_EXACT)
         return cause.code;
     ctx->err.code = DLAB_OK;

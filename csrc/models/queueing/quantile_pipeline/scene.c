@@ -123,9 +123,9 @@ int64_t dlab_quantile_pipeline_show_replies(const params *settings, const dlab_m
                      100 * settings->quantile);
     show_freezes(traffic, measured->faults != NULL, bars.scene);
     sort_replies(measured->replies, count, measured->replies + count);
-    const int64_t due = dlab_traffic_due(traffic, traffic->clients), interval = !settings->corrected ? 0
-                                                                                : due > 0            ? due
-                                                                                                     : 1;
+    const int64_t due = dlab_traffic_due(traffic, traffic->clients), interval = !is_corrected(settings) ? 0
+                                                                                : due > 0               ? due
+                                                                                                        : 1;
     const int64_t faults_end = dlab_traffic_faults_end(traffic), last = measured->replies[count - 1].time;
     const int64_t run_end = dlab_later(last > faults_end ? last : faults_end, 1);
     int64_t report = width == DLAB_TIME_MAX ? run_end : width;

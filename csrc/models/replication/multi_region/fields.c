@@ -31,12 +31,11 @@ const dlab_table dlab_multi_region_geography_table = {
     .row_size = sizeof(dlab_multi_region_place),
 };
 
-enum { REGIONS_DEFAULT = 3 };
-
 const dlab_field dlab_multi_region_fields[] = {
-    DLAB_FIELD(dlab_multi_region_params, regions, .dflt = REGIONS_DEFAULT, DLAB_OFF(0), .min = 1,
-               .max = DLAB_MULTI_REGION_REGIONS_MAX, .low = 2, .high = 5, .group = "Regions",
-               .doc = "Number of regions: the first rows of geography. None: all of them."),
+    DLAB_FIELD(dlab_multi_region_params, regions, DLAB_OFF(0), .min = 1, .max = DLAB_MULTI_REGION_REGIONS_MAX,
+               .low = 2, .high = 5, .group = "Regions",
+               .doc =
+                   "Number of regions: the first rows of geography. None: all that you give, or else three."),
     DLAB_FIELD(
         dlab_multi_region_params, geography, .table = &dlab_multi_region_geography_table,
         .doc = "Your regions: names, users and round trips. By default Virginia, Ireland, Tokyo, Sao Paulo, "
@@ -220,17 +219,6 @@ int dlab_multi_region_open(dlab_multi_region *store, const dlab_multi_region_pla
     for (store->ring_size = 1; store->lag_ns > 0 && store->ring_size < waiting + store->clients.clients;)
         store->ring_size *= 2;
     return DLAB_OK;
-}
-
-void dlab_multi_region_warn(const dlab_multi_region_params *settings, dlab_warnings *to)
-{
-    /* Warn only if `regions` has its default value. The user chose any other value deliberately, but the
-     * default can leave out rows of `geography` unnoticed. */
-    if (settings->regions != REGIONS_DEFAULT || settings->geography.count <= REGIONS_DEFAULT) return;
-    dlab_warn_about(to, DLAB_WARNING_SETTING, "regions",
-                    "regions = %d uses only the first rows of geography, which has %u; set regions=None to "
-                    "use all",
-                    REGIONS_DEFAULT, (unsigned)settings->geography.count);
 }
 
 const dlab_model_rule dlab_multi_region_model_rules[] = {

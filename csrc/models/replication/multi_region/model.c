@@ -373,7 +373,6 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
 {
     const params *p = params_;
     const dlab_clients clients = dlab_multi_region_clients(p);
-    dlab_multi_region_warn(&p->store, to);
     if (dlab_takes_time(&p->outage) && !is_lost(p))
         dlab_warn_about(to, DLAB_WARNING_SETTING, "outage_start",
                         "outage_start = %g s is not before duration = %g s: no region is lost",

@@ -222,9 +222,6 @@ typedef struct dlab_multi_region {
 
 extern const dlab_trace_schema dlab_multi_region_schema;
 
-/* Warn if the default of `regions` leaves out rows of the user's geography. */
-void dlab_multi_region_warn(const dlab_multi_region_params *settings, dlab_warnings *to);
-
 /* Derive the geography, the users' regions and the times from the parameters. `rows` is the table
  * `geography`; with count 0 the built-in one is used. `write_rate` is that of all users, in 1/s. */
 int dlab_multi_region_open(dlab_multi_region *store, const dlab_multi_region_place *rows, size_t count,

@@ -76,9 +76,31 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     return dlab_autoscaler_run(&settings, planted, &m->settings, ctx);
 }
 
+/* Refuse the settings under which a fluid would miss what decides the result. */
+static int check_fluid(const dlab_autoscaler *f, dlab_error *err)
+{
+    if (f->queue == DLAB_NO_QUEUE)
+        return dlab_fail(err, DLAB_EINVAL,
+                         "with queue = 0, chance alone rejects requests, which a fluid leaves out: use "
+                         "method=events");
+
+    /* A fluid never pauses. Random arrivals leave a share exp(-rate * time) of their gaps above `time`. */
+    const dlab_scaler *scaler = &f->scaler;
+    const bool can_scale_to_zero = scaler->autoscaler != DLAB_SCALER_NONE && scaler->min_replicas == 0;
+    const double rate = f->load.arrival_rate;
+    if (can_scale_to_zero && f->rate_curve.count == 0 && rate > 0 &&
+        exp(-rate * scaler->scale_down_window) >= 0.005)
+        return dlab_fail(err, DLAB_EINVAL,
+                         "with min_replicas = 0, so few requests leave gaps in which the fleet scales to "
+                         "zero; a fluid has no gaps, and misses those cold starts: use method=events");
+    return DLAB_OK;
+}
+
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
-    return dlab_autoscaler_check(settings_of(params_), pool, err);
+    const dlab_autoscaler *f = settings_of(params_);
+    if (dlab_autoscaler_check(f, pool, err)) return err->code;
+    return f->method == DLAB_AUTOSCALER_FLUID ? check_fluid(f, err) : DLAB_OK;
 }
 
 /* Warn if the load without its peaks is too much for a fixed fleet, or for the dependency. */
@@ -102,20 +124,6 @@ static void warn_of_fixed_capacity(const dlab_autoscaler *f, double busy_replica
                       f->dependency_capacity);
 }
 
-/* A fluid never pauses. Random arrivals leave a share exp(-rate * time) of their gaps longer than `time`. */
-static void warn_of_missed_idle_times(const dlab_autoscaler *f, dlab_warnings *to)
-{
-    const dlab_scaler *scaler = &f->scaler;
-    const bool can_scale_to_zero = scaler->autoscaler != DLAB_SCALER_NONE && scaler->min_replicas == 0;
-    const double rate = f->load.arrival_rate;
-    if (f->method != DLAB_AUTOSCALER_FLUID || !can_scale_to_zero || f->rate_curve.count > 0 || rate == 0)
-        return;
-    if (exp(-rate * scaler->scale_down_window) < 0.005) return;
-    dlab_warn_about(to, DLAB_WARNING_SETTING, "min_replicas",
-                    "so few requests leave gaps in which the fleet scales to zero; a fluid has no gaps, and "
-                    "misses those cold starts: use method=events");
-}
-
 static dlab_time_scales time_scales(const void *params_, const dlab_pool *pool)
 {
     const dlab_scaler *scaler = &settings_of(params_)->scaler;
@@ -130,12 +138,6 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
     const dlab_scaler *a = &f->scaler;
     const double busy = f->load.arrival_rate * dlab_distribution_mean(&f->service, pool) / (double)f->workers;
     warn_of_fixed_capacity(f, busy, to);
-    warn_of_missed_idle_times(f, to);
-    if (f->queue == DLAB_NO_QUEUE && f->method == DLAB_AUTOSCALER_FLUID)
-        dlab_warn_about(
-            to, DLAB_WARNING_SETTING, "queue",
-            "without a waiting room, chance alone rejects requests, which a fluid leaves out: use "
-            "method=events");
     const dlab_queue_load queue = { .subject = "max_replicas",
                                     .utilisation = busy / (double)dlab_scaler_most(a),
                                     .is_regular = true };

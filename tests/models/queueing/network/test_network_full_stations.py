@@ -317,7 +317,7 @@ def test_what_does_not_hold_is_refused(wrong, text):
 def test_a_demand_that_replaces_an_earlier_one_is_named():
     network = {"classes": "name=api", "stations": "name=web; name=db", "clients": 4}
     row = "job_class=api, station=db"
-    with pytest.warns(dl.DistlabWarning, match="row 1 replaces what an earlier row says .* at db"):
+    with pytest.raises(ValueError, match="row 1 repeats a setting of its job_class at db"):
         dl.run("queueing.network", **network, demands=f"{row}, service_time=1ms; {row}, service_time=2ms")
     other_cell = dl.run("queueing.network", **network, demands=f"{row}, service_time=1ms; {row}, visits=2")
     assert not other_cell.warnings

@@ -47,9 +47,8 @@ def test_a_crash_without_an_end_outlasts_the_schedule():
     assert dl.run(MODEL, **STEADY, faults="kind=crash, target=each, time=0").unanswered == 1
 
 
-@pytest.mark.filterwarnings("ignore:.*corrected adds requests")
 def test_too_many_corrected_values_name_the_remedy():
-    stalled = {"corrected": True, "faults": "kind=pause, node=0, at=0.1s, lasts=199s", "jobs": 20_000}
+    stalled = {"corrected": True, "faults": "kind=pause, node=0, at=0.1s, lasts=20000s", "jobs": 20_000}
     with pytest.raises(dl.BudgetError, match="memory budget.*choose another sketch"):
         dl.run(MODEL, **stalled, sketch="exact", budget={"memory": "8MiB"})
     assert dl.run(MODEL, **stalled, sketch="hdr", budget={"memory": "8MiB"}).shown_quantile > 100

@@ -231,6 +231,9 @@ def test_what_does_not_fit_is_refused(wrong: dict[str, Any], words: str) -> None
         dl.run(MODEL, **wrong)
 
 
-def test_a_correction_without_need_is_reported() -> None:
-    with pytest.warns(dl.DistlabWarning, match="slow requests count several times"):
-        dl.run(MODEL, corrected=True)
+def test_a_correction_applies_only_to_clients_that_skip_requests() -> None:
+    assert dl.run(MODEL, corrected=True, jobs=200).params["load"] == "skipping"
+    with pytest.raises(ValueError, match="corrected has no effect: it applies only if load is skipping"):
+        dl.run(MODEL, corrected=True, load="open")
+    sweep = dl.sweep(MODEL, load=["open", "skipping"], corrected=True, service="1s", jobs=200, reps=1)
+    assert sweep["recorded"].ravel()[0] == 1

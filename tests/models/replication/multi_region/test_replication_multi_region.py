@@ -311,11 +311,10 @@ def test_a_pause_voids_the_guarantee_of_one_home() -> None:
     assert dl.run(MODEL, **homeless, **plan, pattern="active_active").violations == 0
 
 
-def test_rows_of_a_geography_beyond_the_default_number_of_regions_warn() -> None:
+def test_all_rows_of_a_geography_are_used() -> None:
     rows = [{"name": f"r{k}"} | {f"rtt_{other}": "50ms" for other in range(k + 1, 4)} for k in range(4)]
-    with pytest.warns(dl.DistlabWarning, match="regions = 3 uses only the first rows of geography"):
-        dl.run(MODEL, geography=dl.table(rows), **CALM)
-    assert not dl.run(MODEL, geography=dl.table(rows), regions=None, **CALM).remarks
+    run = dl.run(MODEL, geography=dl.table(rows), **CALM, keep="users")
+    assert len(run.tables["users"]) == 4 and not run.remarks
 
 
 def test_a_run_that_ends_before_the_failover_loses_the_same_writes():

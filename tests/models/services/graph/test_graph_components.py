@@ -161,7 +161,7 @@ def test_all_requests_are_writes_if_no_read_can_reach_a_component():
     assert run(chain, read_fraction=None, jobs=500)["acknowledged_writes"] == 500
     divided = run({"api": api(), "db": store(called_for="writes")}, read_fraction=None)
     assert divided["acknowledged_writes"] == pytest.approx(400, rel=0.15)
-    with pytest.warns(dl.DistlabWarning, match="check_history can find nothing"):
+    with pytest.raises(ValueError, match="check_history has no effect unless reads reach"):
         run(chain, check_history=True, jobs=500)
 
 

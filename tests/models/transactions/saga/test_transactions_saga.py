@@ -218,7 +218,7 @@ def test_what_is_refused():
     for idle in (
         {"style": "orchestration", "watchdog": 1},
         {"style": "choreography", "crash_at": 1},
-        {"callback_loss": 0.1},
+        {"notify": "poll", "callback_loss": 0.1},
     ):
         with pytest.raises(ValueError, match="no effect"):
             run(sagas=1, **idle)

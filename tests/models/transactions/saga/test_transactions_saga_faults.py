@@ -108,9 +108,10 @@ def test_what_is_refused():
         run(crash | {"kind": "clock_jump", "amount": 1})
     with pytest.raises(ValueError, match="chooses its own faults"):
         dl.search_schedules(MODEL, faults=dl.table([crash]))
-    for idle in (EVENTS | {"timeout": 5}, {"poll_interval": 5}):
+    for idle in (EVENTS | {"timeout": 5}, {"notify": "callback", "poll_interval": 5}):
         with pytest.raises(ValueError, match="no effect"):
             run(sagas=1, **idle)
+    assert run(sagas=1, poll_interval=5).params["notify"] == "poll"
 
 
 def test_a_saga_that_never_ends_stops_the_run_at_its_first_timeout_beyond_the_limit():
