@@ -43,17 +43,20 @@ def test_a_setting_that_cannot_work_is_an_error(settings, text):
 @pytest.mark.parametrize(
     ("settings", "change", "text"),
     [
-        (RETRY_POLICY | {"maxAttempts": 5}, {"maxAttempts": 9}, "maxAttempts has no effect beyond 5"),
         ({}, {"choiceCount": 3}, "choiceCount has no effect without least_request"),
         ({}, {"successRateEjection": True}, "successRateEjection has no effect with pick_first"),
         ({}, {"interval": "1s"}, "interval has no effect without successRateEjection"),
         ({}, {"maxTokens": 10, "tokenRatio": 0.1}, "has no effect without a retryPolicy"),
     ],
 )
-def test_a_setting_that_grpc_does_not_use_gets_a_warning(settings, change, text):
-    with pytest.warns(dl.DistlabWarning, match=text):
-        changed = dl.preset("grpc", settings=settings | change)
-    assert dict(changed) == dict(dl.preset("grpc", settings=settings))
+def test_a_setting_that_grpc_does_not_use_is_refused(settings, change, text):
+    with pytest.raises(ValueError, match=text):
+        dl.preset("grpc", settings=settings | change)
+
+
+def test_grpc_limits_the_attempts():
+    with pytest.warns(dl.DistlabWarning, match="gRPC limits maxAttempts to 5"):
+        assert dl.preset("grpc", settings=RETRY_POLICY | {"maxAttempts": 9})["max_attempts"] == 5
 
 
 @pytest.mark.parametrize(("replicas", "percent", "ejections"), [(10, 10, 1), (11, 10, 2), (11, 0, 0)])

@@ -78,9 +78,9 @@ def test_an_idle_setting_beside_a_setup_of_a_preset_is_refused():
         dl.run("services.graph", topology=topology, jobs=100, **{"db.fsync_bytes": 4096})
 
 
-def test_a_setting_that_a_parameter_replaces_is_named():
-    with pytest.warns(dl.DistlabWarning, match="members has no effect, because you also set nodes"):
-        assert dl.preset("etcd", settings={"members": 5}, nodes=7)["nodes"] == 7
+def test_a_setting_that_a_parameter_replaces_is_refused():
+    with pytest.raises(ValueError, match="members has no effect if you also set nodes"):
+        dl.preset("etcd", settings={"members": 5}, nodes=7)
 
 
 @pytest.mark.parametrize(

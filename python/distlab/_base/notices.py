@@ -26,8 +26,7 @@ Code = Literal[
     "precision",  # an interval is wider than was asked for
     "own_code",  # a possible problem in the user's policies or nodes
     "outdated",  # stored rows come from other code
-    "input",  # a file or an argument may not mean what was read
-    "display",  # a plot, scene or export shows less than was asked for
+    "input",  # a part of a file was left out, or the data do not show something
     "other",  # from another library, or from a file that stores no codes
 ]
 WITHOUT_EFFECT: tuple[Code, ...] = ("unused", "unreached", "missed", "flat_axis")
@@ -37,7 +36,7 @@ OF_MODEL: tuple[Code, ...] = ("overload", "warmup", "setting", "event")
 CHECKPOINT = ("checkpoint",)
 # Codes of warnings about a call's arguments rather than its points. A study passes these on from all the
 # sweeps that it runs.
-OF_ARGUMENTS: tuple[Code, ...] = ("input", "own_code", "outdated", "display", "other")
+OF_ARGUMENTS: tuple[Code, ...] = ("input", "own_code", "outdated", "other")
 
 # The coarser words that `Notice.kind` gives, and that lessons can expect.
 Kind = Literal[
@@ -54,7 +53,8 @@ Kind = Literal[
 _KINDS: dict[str, str] = {
     "missed": "unreached",
     **dict.fromkeys(OF_MODEL, "model"),
-    **dict.fromkeys(("precision", "own_code", "outdated", "input", "display", "study"), "other"),
+    **dict.fromkeys(("precision", "own_code", "outdated", "input"), "other"),
+    **dict.fromkeys(("display", "study"), "other"),  # only in stored results
 }
 
 

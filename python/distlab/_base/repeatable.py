@@ -98,12 +98,14 @@ def _find_nondeterminism(
 
 
 def _warn_of_code(subject: Subject, reach: Reach, unset: AbstractSet[str]) -> bool:
-    use = next(_find_uses(reach, unset), None)
-    if use is None:
+    uses = sorted(_find_uses(reach, unset), key=lambda use: use.what != SLEEP)
+    if not uses:
         return False
+    use = uses[0]
     advice = USE_SELF if subject.is_node_class else use.advice
-    effect = "no simulated time passes" if use.what == SLEEP else "a seed does not repeat its runs"
-    sentence = f"{subject.name} uses {use.what}, so {effect}; {advice}\n  {use.place}"
+    if use.what == SLEEP:
+        raise TypeError(f"{subject.name} uses {SLEEP}, so no simulated time passes; {advice}\n  {use.place}")
+    sentence = f"{subject.name} uses {use.what}, so a seed does not repeat its runs; {advice}\n  {use.place}"
     warn(about_own_code(subject.name, sentence))
     return True
 

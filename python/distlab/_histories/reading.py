@@ -88,7 +88,9 @@ def core_of(
             f"{parts['step_line']} by {parts['step'] / 1e6:g} ms. The order of the lines is used; "
             'order="times" sorts by time.'
         )
-    left_out = _damaged_lines(text, name) if form == "log" else _misnamed_lines(text, name)
+    if form != "log":
+        _refuse_misnamed_results(text, name)
+    left_out = _damaged_lines(text, name) if form == "log" else ()
     lines = None if order == "times" else _call_lines(text, len(parts["operations"]))
     return core, name, Reading(form, left_out, lines)
 
@@ -119,19 +121,12 @@ def _damaged_lines(text: str, name: str) -> tuple[int, ...]:
     return tuple(number for number, _ in damaged)
 
 
-def _misnamed_lines(text: str, name: str) -> tuple[int, ...]:
-    """Warn of replies whose result is not under the key "value", and return their line numbers."""
-    line_numbers = tuple(
-        number
-        for number, line in enumerate(text.split("\n"), 1)
-        if '"value"' not in line and ":value " not in line and "{" in line and "}" in line
-        if MISNAMED.search(line) and REPLY.search(line) and READS.search(line)
-    )
-    if line_numbers:
-        warn(
-            f'{name or "history"}: the result in line {line_numbers[0]} was left out: its key must be "value"'
-        )
-    return line_numbers
+def _refuse_misnamed_results(text: str, name: str) -> None:
+    """Raise ValueError for a reply whose result is not under the key "value"."""
+    for number, line in enumerate(text.split("\n"), 1):
+        lacks_value = '"value"' not in line and ":value " not in line and "{" in line and "}" in line
+        if lacks_value and MISNAMED.search(line) and REPLY.search(line) and READS.search(line):
+            raise ValueError(f'{name or "history"}: line {number}: the key of the result must be "value"')
 
 
 def _call_lines(text: str, count: int) -> np.ndarray | None:

@@ -1,7 +1,7 @@
 """A table from a file, fitted to the columns of the parameter that takes it.
 
 Files from people and spreadsheets have extra columns, units in the header, cells such as TRUE and "1,5 ms",
-and blank cells. A warning names each column that is ignored and each blank that gets a default.
+and blank cells. A warning names each column that is ignored.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from distlab._base.checks import nearest, unknown, warn
 from distlab._base.descriptors import Field
 from distlab._base.vocabulary import SETTINGS, synonym
 from distlab._inputs import milliseconds
-from distlab._inputs.table import BLANK, FileTable, without_aliases
+from distlab._inputs.table import FileTable, without_aliases
 
 TIMED = re.compile(r"(\w+?)_*[_(\[](ns|us|µs|ms|s|min|h)[)\]]?")  # "timeout (ms)", "timeout_ms"
 DECIMAL_COMMA = re.compile(r"[+-]?(0,\d+|\d+,(\d\d?|\d{4,}))\s*[^\d,()]*")
@@ -24,11 +24,8 @@ STANDS_FOR |= dict.fromkeys(("rack", "az", "availability_zone", "region", "dc", 
 ROWS = re.compile(r"\brows? (\d+)(?: and (\d+))?")
 
 
-def fitted(loaded: FileTable, field: Field, parameters: Collection[str]) -> FileTable:
-    """Return a file's table with only the columns that the parameter has, and warn of the others.
-
-    `parameters` are the names of the model's parameters, which can fill blank cells.
-    """
+def fitted(loaded: FileTable, field: Field) -> FileTable:
+    """Return a file's table with only the columns that the parameter has, and warn of the others."""
     column_by_name = {column.name: column for column in field.table.columns}
     column_by_title = {
         column.alias: column for column in column_by_name.values() if column.alias
@@ -62,10 +59,6 @@ def fitted(loaded: FileTable, field: Field, parameters: Collection[str]) -> File
         loaded = loaded._with(
             {name: cells for name, cells in loaded.columns.items() if name in column_by_name}
         )
-    for name, cells in loaded.columns.items():
-        column = column_by_name[name]
-        if column.type in ("int", "double") and not column.optional and name not in parameters:
-            _warn_blank(loaded, field, column, [k for k, cell in enumerate(cells) if cell is BLANK])
     milliseconds.check(field.name, field, loaded)
     return loaded
 
@@ -92,13 +85,6 @@ def _check_unknown_columns(loaded: FileTable, unknown_titles: list[str], known: 
             or STANDS_FOR.get(title) in missing
         ):
             raise unknown(f"{loaded._place()}: column", title, known, SETTINGS)
-
-
-def _warn_blank(loaded: FileTable, field: Field, column: Field, rows: list[int]) -> None:
-    if rows and column.default is not None:
-        more = f" (and in {len(rows) - 1} more row{'s' if len(rows) > 2 else ''})" if len(rows) > 1 else ""
-        place = f"{field.name}: {loaded._place(rows[0])}"
-        warn(f"{place}: {column.name} is blank{more}, so it is {column.default:g}")
 
 
 def located(text: str, tables: Iterable[tuple[Field, FileTable]]) -> str:

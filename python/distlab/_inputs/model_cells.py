@@ -15,6 +15,7 @@ from typing import Any
 import numpy as np
 
 from distlab import _core
+from distlab._base import notices
 from distlab._base.checks import is_nan, naming, short, warn
 from distlab._base.descriptors import Fields, describe
 from distlab._base.late import public
@@ -89,7 +90,8 @@ def _preset_text(preset: Any, set_by_user: Collection[str], has_callees: bool) -
             )
     replaced = {*adapter.replaced, *(adapter.replaced_by_calls if has_callees else ())}
     product = PRODUCTS[preset.name]
-    from_settings = product.parameters(preset.settings)
+    with notices.recording(silent=True):  # dl.preset has already said all this
+        from_settings = product.parameters(preset.settings)
     scalar_values = {
         key: cell
         for key, cell in preset.items()
@@ -104,7 +106,8 @@ def _preset_text(preset: Any, set_by_user: Collection[str], has_callees: bool) -
         affected = [name for name in setting.parameters if name in from_settings]
         if affected and replaced >= set(affected) and preset.settings[setting.name] != setting.default:
             names = ", ".join(affected)
-            warn(f"preset {preset.name}: {setting.name} has no effect, because the graph replaces {names}")
+            text = f"preset {preset.name}: {setting.name} has no effect, because the graph replaces {names}"
+            warn(text, code="left_out")
     parameters = {name: value for name, value in preset.items() if name not in set_by_preset & replaced}
     text = PresetText(public("setup")(preset.model, **parameters))
     text.brought = frozenset(set_by_preset - replaced - {"system"})

@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import itertools
+import math
 import re
 import textwrap
+from collections import Counter
 from collections.abc import Mapping, Sequence
 from functools import partial
 from typing import Any
@@ -21,7 +23,7 @@ from distlab._inputs.whole_call import names_all_unknown
 from distlab._markup import markup
 from distlab._real import witness_scores
 from distlab._real.measurements import Measurements, of_system
-from distlab._real.product import Configuration, Product
+from distlab._real.product import Configuration, Product, note_idle
 
 ENGINE = "transactions.engine"
 POINTS_MAX = 100_000  # the most combinations of values when a preset's settings are given as lists
@@ -225,6 +227,7 @@ def _read_configuration(
 ) -> Preset:
     """Build a preset from a product's configuration.
 
+    Refuse a setting without effect that the user has typed. One from a file is only listed in the summary.
     Raise one warning that lists all reasons why results may differ.
     """
     from distlab._real.configuration.read import configuration
@@ -232,14 +235,23 @@ def _read_configuration(
     name = product.name
     with naming(f"preset {name}"):
         config = configuration(product, settings, instance, changes.keys())
-    if not config.warning:
-        return _apply_configuration(product, config, changes)
-    with notices.recording(silent=True) as warnings:
+    with notices.recording(silent=True) as recorded:
         result = _apply_configuration(product, config, changes)
-    other_sentences = dict.fromkeys(
-        notice.sentence.removeprefix(f"preset {name}: ") + "." for notice in warnings
-    )
-    warn(" ".join([f"preset {name}:", *other_sentences, config.warning]))
+
+    # A list of settings gives a notice for each of its values, and a setting may apply to only some of them.
+    points = math.prod(len(list(value)) for value in config.settings.values() if _is_list(value))
+    counts = Counter(recorded)
+    idle = [notice for notice in counts if notice.code == "unused" and counts[notice] >= points]
+    if typed := [notice for notice in idle if notice.subject in config.typed]:
+        raise ValueError(f"preset {name}: {notices.text(typed)}; change that, or leave the setting out")
+    result._read += tuple(f"{notice.sentence}." for notice in idle)
+
+    others = [notice for notice in counts if notice.code != "unused"]
+    if config.warning:
+        sentences = (notice.sentence.removeprefix(f"preset {name}: ") + "." for notice in others)
+        others = [notices.Notice("input", " ".join([f"preset {name}:", *sentences, config.warning]))]
+    for notice in others:
+        warn(notice)
     return result
 
 
@@ -254,7 +266,8 @@ def _apply_configuration(product: Product, config: Configuration, changes: dict[
     for setting in map(product.setting, given_settings):
         affected = [parameter for parameter in setting.parameters if parameter in derived]
         if affected and changes.keys() >= set(affected) and given_settings[setting.name] != setting.default:
-            warn(f"preset {name}: {setting.name} has no effect, because you also set {', '.join(affected)}")
+            for _ in itertools.product(*lists.values()):
+                note_idle(setting.name, f"if you also set {', '.join(affected)}")
     settings = {s.name: s.default for s in product.settings} | given_settings
     result = _preset(name, settings, config.parameters | derived | changes, config.summary)
     set_by_user = {

@@ -12,7 +12,7 @@ from typing import Any, NamedTuple
 import numpy as np
 
 from distlab._base.aliases import FloatArray
-from distlab._base.checks import one_of, short, warn
+from distlab._base.checks import one_of, short
 from distlab._base.word_lists import join_words
 
 # The code of a cloud's region, such as af-south-1 or europe-west4, as a word of a longer name.
@@ -69,22 +69,23 @@ class SiteMatrix(NamedTuple):
     def select_delays(self, sites: Sequence[int], is_one_way: bool) -> FloatArray:
         """Return the delays between these sites. Where one is blank or 0, that of the way back counts.
 
-        A 0 that may have been meant otherwise gets a warning.
+        A 0 that may have been meant otherwise is refused.
         """
         entries = self.select(sites)
         is_filler = (entries == 0) & (entries.T > 0)
         delays = np.where(np.isnan(entries) | is_filler, entries.T, entries)
-        for i, j in np.argwhere(is_filler & is_one_way)[:1]:
-            warn(
-                f"{self._name_cell(sites[i], sites[j])} is 0, so the delay of the way back is used; for a "
-                "direction without delay, write a tiny number"
+        is_triangle = not (np.triu(entries > 0, 1).any() and np.tril(entries > 0, -1).any())
+        for i, j in np.argwhere(is_filler & (is_one_way and not is_triangle))[:1]:
+            raise ValueError(
+                f"{self._name_cell(sites[i], sites[j])} is 0; leave it blank for the delay of the way back, "
+                "or write a tiny number for a direction without delay"
             )
         # A matrix without names often has a row for each node, and 0 for the nodes that share a site.
         if self.names and np.triu(delays > 0, 1).any():
             for i, j in np.argwhere(np.triu(delays == 0, 1))[:1]:
-                warn(
-                    f"{self._name_cell(sites[i], sites[j])} is 0 in both directions, so these sites have no "
-                    "delay between them; leave it blank if it was not measured, or write a tiny number"
+                raise ValueError(
+                    f"{self._name_cell(sites[i], sites[j])} is 0 in both directions; leave it blank if it "
+                    "was not measured, or write a tiny number for sites without delay between them"
                 )
         return delays
 

@@ -12,7 +12,7 @@ def fit_columns(model: Model, field: Field, made: Table) -> Table:
     if isinstance(made, FileTable):
         from distlab._inputs.file_table import fitted
 
-        made = fitted(made, field, model.fields.names)
+        made = fitted(made, field)
     else:
         made = without_aliases(made, field.table.columns)
         known = [column.name for column in field.table.columns]

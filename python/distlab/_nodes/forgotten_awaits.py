@@ -15,8 +15,7 @@ from collections.abc import Iterable, Iterator
 from types import CodeType, CoroutineType, FrameType, FunctionType
 from typing import Any
 
-from distlab._base.checks import warn
-from distlab._base.notices import about_own_code
+from distlab._base.node_error import NodeError
 from distlab._base.tracebacks import is_users
 from distlab._nodes.node import Node
 from distlab._nodes.tasks import Tasks, tasks_of
@@ -116,14 +115,17 @@ def _find_bare_calls(codes: Iterable[CodeType], name: str) -> Iterator[Place]:
                 call = position.lineno
 
 
-def warn_of_stored(node: Node) -> None:
-    """Warn if, at the end of a run, an attribute holds the results of calls that lacked their await."""
+def refuse_stored(node: Node) -> None:
+    """Raise NodeError if, at the end of a run, an attribute holds the results of calls that lacked their await."""
+    mistakes = []
     for name, value in vars(node).items():
         items = value if type(value) is list and value else [value]
         if _is_unstarted(items[0]) and _find_place(items[0].__name__, node, None):
             for item in filter(_is_unstarted, items):
                 item.close()
-            warn(about_own_code(type(node).__name__, f"self.{name}: {ADVICE.format(items[0].__name__)}"))
+            mistakes.append(f"self.{name}: {ADVICE.format(items[0].__name__)}")
+    if mistakes:
+        raise NodeError(f"{type(node).__name__}: " + "\n".join(mistakes))
 
 
 def _is_unstarted(value: object) -> bool:

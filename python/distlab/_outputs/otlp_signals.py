@@ -16,7 +16,6 @@ import numpy as np
 
 from distlab import _core
 from distlab._base.aliases import JsonObject
-from distlab._base.checks import warn
 from distlab._base.descriptors import Field
 from distlab._outputs import span_names
 from distlab._outputs.block import quotients
@@ -102,7 +101,7 @@ def spans(source: Source) -> Iterator[Item]:
     rows = source.run.tables["spans"]
     statuses = span_names.choices(source.run, "spans", "status")
     if not len(rows):
-        warn("no request was traced, so the file has no spans: increase span_sampling", code="display")
+        raise ValueError("no request was traced, so there are no spans to write: increase span_sampling")
     # Requests are followed after the series have ended.
     for times in (rows[name] for name in ("start", "arrived", "began", "finished", "end")):
         source.end = float(np.nanmax(times, initial=source.end))
@@ -139,7 +138,7 @@ def _stored_spans(source: Source) -> Iterator[Item]:
     rows = source.run.tables["spans"]
     statuses, sides = (span_names.choices(source.run, "spans", column) for column in ("status", "side"))
     if not len(rows):
-        warn("no span was stored, so the file has none: increase sample_rate", code="display")
+        raise ValueError("no span was stored, so there is none to write: increase sample_rate")
     for row in _iterate_as_dicts(rows):
         side = sides[row["side"]]
         status = statuses[row["status"]]
@@ -209,10 +208,7 @@ def metrics(source: Source) -> Iterator[Item]:
     run = source.run
     interval = source.run.params["interval"]
     if not len(run.tables["load"]):
-        warn(
-            "the run is shorter than one interval, so the file has no metrics: decrease interval",
-            code="display",
-        )
+        raise ValueError("the run is shorter than one interval, so it has no metrics: decrease interval")
     for table, prefix in SERIES.items():
         rows = run.tables[table]
         output = run.model.outputs[table]

@@ -7,9 +7,10 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Any, Literal
 
+import numpy as np
+
 from distlab._base import style
 from distlab._base.aliases import Axes, Figure
-from distlab._base.checks import warn
 from distlab._base.style import Picture
 from distlab._outputs.results import Sweep
 from distlab._outputs.run import Run
@@ -316,13 +317,17 @@ class Chart:
             self.words.append("logx has no effect, as the values of x are evenly spaced")
         if request.ax is not None and self.kind == "heat":
             bands.write_key(request.ax, self.words)
+        if content.over_time and all(np.isnan(line.mean).all() for line in self.first):
+            note = "no value at any time with these settings"
+            axes[0].text(0.5, 0.5, note, transform=axes[0].transAxes, ha="center", color=style.INK)
         if content.choice and content.choice.idle and len(content.sources) == 1:
             sweep, dim = content.sources[0].result, content.sources[0].plan.x
             assert isinstance(sweep, Sweep)
             reason = flat_sweep.reason(sweep, dim)
-            warn(f"{sweep.model.name}: {reason}" + flat_sweep.advice(sweep, " "), code="display")
             if len(self.panels) > 1 or self.kind == "heat" or self.lying:
                 self.words.append(reason)
+                if request.ax is not None:
+                    bands.write_key(request.ax, self.words)
             else:
                 flat_sweep.write(axes[0], reason, sweep)
         if (
@@ -330,7 +335,7 @@ class Chart:
             and request.real is not None
             and not any(line.points for line in self.first)
         ):
-            warn(_real.note([], request.real), code="display")
+            bands.write_key(request.ax, [_real.note([], request.real)])
         if request.guess is None:
             return ""
         last = len(self.first[0].at) - 1 if self.kind == "bars" else float(self.first[0].at[-1])

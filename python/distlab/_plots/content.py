@@ -9,7 +9,7 @@ from functools import partial
 import numpy as np
 
 from distlab._base import style, units
-from distlab._base.checks import short, warn
+from distlab._base.checks import short
 from distlab._base.descriptors import Column, Field
 from distlab._outputs import design_choices
 from distlab._outputs.design_table import find_tail
@@ -81,8 +81,6 @@ class Content:
                 if series.is_own(entry_data)
                 else self._lines_of_result(name, *results[name])
             )
-        if self.over_time and like is None:
-            _warn_if_empty(lines)
         if any(line.names and line.x is not None for line in lines):
             lines = [_with_names(line) for line in lines]
         self.x_title, self.x = self._x_axis(lines)
@@ -288,14 +286,6 @@ class Content:
             x_name += f" and {units.in_sentence(units.field_title(first.hue[0]))}"
         has_clause = any(word in f"{y_name} {x_name}" for word in (" that ", " when ", " until "))
         return f"{y_name}, by {x_name}" if first.names or has_clause else f"{y_name} against {x_name}"
-
-
-def _warn_if_empty(lines: Sequence[Series]) -> None:
-    """Say why a plot over time has empty axes."""
-    if all(np.isnan(line.mean).all() for line in lines):
-        names = ", ".join(dict.fromkeys(line.column.name for line in lines))
-        sentence = f"there is nothing to draw: with these settings, {names} has no value at any time"
-        warn(sentence, code="display")
 
 
 def _join_names(*names: str) -> str:

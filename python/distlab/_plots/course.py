@@ -8,7 +8,6 @@ from collections.abc import Mapping
 from distlab import _core
 from distlab._base import units
 from distlab._base.aliases import Axes
-from distlab._base.checks import warn
 from distlab._base.style import Picture
 from distlab._outputs.results import Sweep
 from distlab._outputs.run import Run
@@ -54,16 +53,10 @@ def overview(result: Run | Sweep, request: Request) -> Picture | Axes | None:
     if request.ax is None and terms.series_of(result.model) and readings.can_repeat(result):
         try:
             stack = Stack(result)
-        except _core.BudgetError as error:
+        except _core.BudgetError:
             if request.x:
                 raise
-            warn(
-                f"the course over time is not shown, because the run cannot be repeated: {error}",
-                code="display",
-            )
         else:
             if stack.has_story or (request.x and stack.panels):
                 return stack.draw(request)
-    elif request.ax is None and not request.x and (why := result.data.explain_missing_policy()):
-        warn(f"the course over time is not shown, because {why}", code="display")
     return whole_run.plot(result, None, request) if isinstance(result, Run) and not request.x else None

@@ -14,7 +14,6 @@ import numpy as np
 
 from distlab._base import units
 from distlab._base.aliases import Array
-from distlab._base.checks import warn
 from distlab._base.descriptors import Column
 from distlab._outputs import merged
 from distlab._outputs.results import Sweep
@@ -55,22 +54,15 @@ def in_each_run(shown: Iterable[tuple[Sweep | Run, Column]]) -> Iterator[tuple[s
 
 
 def checked_label(label: str | None, counts: Counts) -> str | None:
-    """Return the label, or warn and return None if it would show one of the counts as a percentage."""
-    if not isinstance(label, str) or not units.split_label(label)[1].startswith(tuple(scales.PARTS)):
+    """Return a label under which the counts can be shown as percentages, or None for the usual label."""
+    if not isinstance(label, str):
+        return label
+    words, unit = units.split_label(label)
+    if not unit.startswith(tuple(scales.PARTS)):
         return label
     named_counts = list(counts)
-    for name, values in named_counts:
-        if not _are_fractions(values):
-            warn(
-                f"{label!r} is not a label for {name}, which is a count; the axis has its usual one",
-                code="display",
-            )
-            return None
+    if not all(_are_fractions(values) for _, values in named_counts):
+        return None
     if named_counts and not ABOUT_RUNS.search(label):
-        warn(
-            f"{named_counts[0][0]} is a count, so {label!r} can only be the share of the runs "
-            "in which it is 1; "
-            'say so, as in "Runs with a failure (%)", or divide the count by its total',
-            code="display",
-        )
+        return f"{words} ({unit.split()[0]} of runs)"
     return label

@@ -12,7 +12,7 @@ import numpy as np
 
 from distlab._base import style, units
 from distlab._base.aliases import Array, Axes
-from distlab._base.checks import short, warn
+from distlab._base.checks import short
 from distlab._base.descriptors import Column, Field
 
 if TYPE_CHECKING:
@@ -150,13 +150,7 @@ def scale_of(
         )
     ):
         return Scale(label)
-    if stated_sizes:
-        name = field.get("formula", field.name)
-        warn(
-            f"{label!r} is not a label for {name}, whose unit is {si_unit or 'none'}; "
-            "the axis has its usual one",
-            code="display",
-        )
+    if stated_sizes:  # the label is that of another quantity
         return default_scale
     return default_scale._replace(label=label and units.with_unit(label, unit))
 

@@ -77,14 +77,13 @@ def _paint_as_requested(paint: Paint, request: Request) -> Picture:
     """
     try:
         picture = paint(request)
-    except (TypeError, ValueError) as error:
+    except (TypeError, ValueError):
         without_levels, recorded = (
             _try_painting(paint, replace(request, levels=None)) if request.levels else (None, [])
         )
         if without_levels is None:
             raise
         _emit_warnings(recorded)
-        warn(f"the plot leaves out its levels: {error}", code="display")
         return without_levels
     assert isinstance(picture, Picture)
     return picture

@@ -159,13 +159,14 @@ def check_class(kind: type, decision: str, used: Collection[str]) -> None:
         raise TypeError(f"{name} needs the method {missing[0]} ({method_list}){hint}")
     for p in of_constructor(kind):
         if p.name in methods[0].inputs and p.name not in EVERYWHERE and p.default is not p.empty:
-            sentence = (
+            raise TypeError(
                 f"{name}.__init__ does not get the model's {p.name}, since a default makes it an argument of "
                 "your own; remove the default, or rename it"
             )
-            warn(about_own_code(name, sentence))
     inputs = {input_name for m in methods for input_name in m.inputs}
     for method_name in (method_name for method_name in uncalled if method_name[0] != "_"):
         parameter_names = set(list(inspect.signature(member(method_name)).parameters)[1:])
-        if method_name.startswith(("on_", "record_")) or (parameter_names and parameter_names <= inputs):
+        if method_name.startswith(("on_", "record_")):
+            raise TypeError(f"{name}.{method_name} is never called; rename or remove it ({method_list})")
+        if parameter_names and parameter_names <= inputs:
             warn(about_own_code(name, f"{name}.{method_name} is never called: {method_list}"))

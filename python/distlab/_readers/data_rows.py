@@ -1,16 +1,17 @@
 """Decide which rows below a table's header are data. All table readers use this module.
 
 A row of units sets the units of the columns. Repeated headers, remarks and summary rows are skipped, and
-their line numbers are recorded for a warning. A row is a summary if it has a label such as "Total" or
+their line numbers are recorded for the reader's summary. A row is a summary if it has a label such as "Total" or
 "Average"
 
 - in a column of numbers or times, anywhere in the table;
 - or in a column of texts, at the end of the table, if no row above has used that text. Where rows have names,
-  as services and keys do, its numbers must also be the sums or means of those above.
+  as services and keys do, its numbers must also be the sums or means of those above;
+- or elsewhere, if its numbers are the sums or means of the rows since the last summary.
 
 A label that could also be a name or a setting, such as "average load" or "max", marks a summary only if the
 row's numbers match the rows above. "All", pandas' label for totals, does so only in the last row, and only if
-all numbers match. A row that looks like a summary but is read as data causes a warning.
+all numbers match. A row that can be either a summary or data is refused.
 
 Rows are processed in blocks. That keeps memory low, and one quick search per block clears most rows.
 """
@@ -22,7 +23,7 @@ import re
 from collections.abc import Callable, Iterable, Iterator
 from itertools import chain, islice
 
-from distlab._base.checks import short, warn
+from distlab._base.checks import short
 from distlab._base.doubts import doubt
 from distlab._readers import amounts
 from distlab._readers.header import Row, filled
@@ -85,6 +86,7 @@ class Sieve:
         self._above: list[Row] = []  # the data since the latest header
         self._above_max = named_rows or COMPARED_ROWS_MAX
         self._count = 0  # data rows since the latest header
+        self._group_start = 0  # how many of them stand above the latest summary
         self._is_first_part = True
 
     def data(self, rows: Iterable[Row], fitted: Callable[[Row], Row] = lambda row: row) -> Iterator[Row]:
@@ -115,16 +117,23 @@ class Sieve:
         self.left_out.setdefault(reason, []).append(line)
 
     def report(self) -> None:
-        """Warn of skipped rows. A remark may be a damaged data row, so it marks the result as unreliable."""
-        for reason, lines in self.left_out.items():
-            emit = doubt if reason == REMARK else warn
-            emit(f"{self.name}: {left_out_text(f'with {reason}', len(lines), lines)}")
-        self.report_unsure()
+        """Warn of skipped remarks. One may be a damaged data row, so it marks the result as unreliable."""
+        self.refuse_unsure()
+        if lines := self.left_out.get(REMARK):
+            doubt(f"{self.name}: {left_out_text(f'with {REMARK}', len(lines), lines)}")
 
-    def report_unsure(self, noun: str = "line") -> None:
-        """Warn of rows that were read as data but may be summaries."""
-        for line, label in self.unsure[:SHOWN]:
-            warn(f"{self.name}: {noun} {line}: {short(label)} is read as data; remove it if it is a summary")
+    def list_notes(self) -> list[str]:
+        """Return a phrase for each kind of row that was skipped."""
+        return [left_out_text(f"with {reason}", len(lines), lines) for reason, lines in self.left_out.items()]
+
+    def refuse_unsure(self, noun: str = "line") -> None:
+        """Raise ValueError if a row can be either a summary or data."""
+        if self.unsure:
+            line, label = self.unsure[0]
+            raise ValueError(
+                f"{self.name}: {noun} {line}: {short(label)} can be a summary or data; remove the row if it "
+                "is a summary, and otherwise give it another name"
+            )
 
     def _possible_labels(self, block: list[Row]) -> set[str]:
         """Return the cells that may hold a new summary label, by a search much faster than `LABEL`."""
@@ -152,7 +161,7 @@ class Sieve:
             yield from self._resolve_held_rows()
             self.leave(line, HEADER)
             self._is_first_part = self._is_first_part and not self._count
-            self._above, self._count = [], 0
+            self._above, self._count, self._group_start = [], 0, 0
         elif is_rule(cells) and (self._width > 1 or "--" in cells[0]):
             if self._count:
                 self.leave(line, RULE)
@@ -171,8 +180,8 @@ class Sieve:
             self._held.append((row, place))
         else:
             yield from self._release_held_rows()
-            if place is not None:
-                self._flag_possible_summary(row, place)
+            if place is not None and self._leave_inner_summary(row, place):
+                return
             if has_labels:
                 self._remember_names(cells)
             yield self._accept_row(row)
@@ -181,25 +190,28 @@ class Sieve:
         """Yield the held-back labelled rows as data, once they are known not to end the table."""
         held, self._held = self._held, []
         for row, place in held:
-            self._flag_possible_summary(row, place)
-            self._remember_names(row[1])
-            yield self._accept_row(row)
+            if not self._leave_inner_summary(row, place):
+                self._remember_names(row[1])
+                yield self._accept_row(row)
 
-    def _flag_possible_summary(self, row: Row, place: int) -> None:
-        """Add a labelled row in the middle of the table to `unsure` if it looks like a summary."""
+    def _leave_inner_summary(self, row: Row, place: int) -> bool:
+        """Skip a labelled row in mid-table if it sums up those since the last such row. Return whether so."""
         line, cells = row
         label = cells[place].strip()
-        is_usual_name = label in self.names or (
-            _label_kind(label) == "statistic" and not self._is_numeric(place)
-        )
-        if is_usual_name or any(map(DATED.match, cells)):
-            return
-        has_few_labels = len(self.names) < SUMMARIES_MAX  # bounds the number of comparisons
-        adds_up = has_few_labels and (
-            self._adds_up(cells, place, "margin") if label == MARGIN else self._any_adds_up(cells)
+        kind = _label_kind(label)
+        if label in self.names or kind == "statistic" or any(map(DATED.match, cells)):
+            return False
+        may_compare = len(self.names) < SUMMARIES_MAX  # bounds the number of comparisons
+        if may_compare and kind != "margin" and self._adds_up(cells, place, kind, self._group_start):
+            self.leave(line, SUMMARY)
+            self._group_start = self._count
+            return True
+        adds_up = may_compare and (
+            self._adds_up(cells, place, kind) if kind == "margin" else self._any_adds_up(cells)
         )
         if _is_heading(label) or SUBTOTAL.search(label) or adds_up:
             self.unsure.append((line, label))
+        return False
 
     def _remember_names(self, cells: list[str]) -> None:
         """Record the labels in a data row as ordinary names, including those in a list such as "db|total"."""
@@ -341,27 +353,27 @@ class Sieve:
                 below_summary = True
                 self.leave(line, SUMMARY)
                 continue
-            is_step = kind == "statistic" and len(held) == 1 and not self._is_numeric(place)
-            is_usual_name = label in self.names or is_step
-            if not is_usual_name and not any(map(DATED.match, cells)):
+            is_usual_name = label in self.names or kind == "statistic" or any(map(DATED.match, cells))
+            is_lone_word = len(held) == 1 and LABEL.fullmatch(label) is not None
+            if not is_usual_name and (is_lone_word or _is_heading(label) or self._any_adds_up(cells)):
                 self.unsure.append((line, label))
             self._remember_names(cells)
             yield self._accept_row((line, cells))
 
-    def _adds_up(self, cells: list[str], place: int, kind: str | None) -> bool:
-        """Return whether the row's numbers summarise the rows above.
+    def _adds_up(self, cells: list[str], place: int, kind: str | None, start: int = 0) -> bool:
+        """Return whether the row's numbers summarise the rows above, from number `start` on.
 
         Each must be its column's sum, mean or constant value, and at least one must be of the `kind` that the
         label claims.
         """
-        if not 2 <= self._count <= self._above_max:
+        if not start + 2 <= self._count <= self._above_max:
             return False
         kinds: set[str] = set()
         for k, (title, cell) in enumerate(zip(self.titles, cells, strict=False)):
             is_index = any(self.titles) and not title
             if k == place or is_index or amounts.is_blank(cell) or cell.strip().casefold() == "all":
                 continue
-            cell_kind = _summary_kind(cell.strip(), self._cells_above(k))
+            cell_kind = _summary_kind(cell.strip(), self._cells_above(k)[start:])
             if cell_kind is None:
                 return False
             kinds.add(cell_kind)

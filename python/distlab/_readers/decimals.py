@@ -13,7 +13,7 @@ from array import array
 
 import numpy as np
 
-from distlab._base.checks import short, warn
+from distlab._base.checks import short
 
 SPACES = re.compile(r"(?<=\d)[\s'’](?=\d{3}(?!\d))")
 AMBIGUOUS = re.compile(r"[+-]?[1-9]\d{0,2}[.,]\d{3}")
@@ -31,7 +31,7 @@ class Numbers:
         if decimal not in (None, ".", ","):
             raise ValueError(f'decimal must be ".", "," or None, not {short(decimal)}')
         self.name, self.column, self.decimal, self.semicolons = name, column, decimal, semicolons
-        self.values, self.blanks, self.whole = array("d"), 0, False
+        self.values, self.blanks = array("d"), 0
         # Decimal sign -> line and text of the first cell that implies it.
         self.proof: dict[str, tuple[int, str]] = {}
         # By sign, the positions of ambiguous values such as "1.250" and "1,250".
@@ -43,7 +43,6 @@ class Numbers:
         try:
             value = float(text)
             sign = "." if "." not in self.proof and "." in text else ""
-            self.whole = self.whole or "." not in text
         except ValueError:
             text = SPACES.sub("", text)
             sign = "," if "," in text else ""
@@ -81,19 +80,12 @@ class Numbers:
             )
         decimal = self.decimal or next(iter(self.proof), None)
         if decimal is None:
-            ambiguous_sign = "," if "," in self.first else "." if self.semicolons and self.whole else ""
+            ambiguous_sign = "," if "," in self.first else "." if self.semicolons else ""
             if ambiguous_sign in self.first:
                 line, text = self.first[ambiguous_sign]
                 raise ValueError(
                     f"{self.name}: line {line}: {text!r} can be {float(text.replace(',', '.')):g} or "
                     f'{re.sub("[.,]", "", text)}: pass decimal="," or decimal="."'
-                )
-            if self.semicolons and "." in self.first:
-                line, text = self.first["."]
-                warn(
-                    f"{self.name}: line {line}: {text!r} is read as {float(text):g}, not as "
-                    f"{text.replace('.', '')}; if the points in column {self.column} separate thousands, "
-                    "remove them"
                 )
         thousands = self.unsure["." if decimal == "," else ","]
         if len(thousands):

@@ -15,7 +15,7 @@ from contextlib import contextmanager
 from itertools import chain, islice, repeat
 from typing import Any
 
-from distlab._base.checks import plural, short, suggestion, warn
+from distlab._base.checks import plural, short, suggestion
 from distlab._base.doubts import doubt
 from distlab._base.files import COLOURS, open_text
 from distlab._readers import header, tables
@@ -117,14 +117,14 @@ class Log:
         return ValueError(text) if self.left else header.EmptyError(text)
 
     def report(self, fields_used: Mapping[str, str], summary: str) -> str:
-        """Warn of skipped lines, and return a one-line summary of what was read.
+        """Warn of skipped lines that may have been requests, and return a one-line summary of what was read.
 
         `fields_used` maps each role to its field, and `summary` describes the result.
         """
         for (reason, lines), text in zip(self.left.items(), self.left_out(), strict=True):
             # A single skipped first line is a caption.
-            harmless = reason in self.harmless or lines == (1, [1])
-            (warn if harmless else doubt)(f"{self.name}: {text}")
+            if reason not in self.harmless and lines != (1, [1]):
+                doubt(f"{self.name}: {text}")
         parts = [self.kind, ", ".join(f"{role} = {name}" for role, name in fields_used.items()), summary]
         if self.comments:
             parts.append(plural(self.comments, "comment line"))
@@ -260,7 +260,7 @@ class Log:
             for reason, lines in sieve.left_out.items():
                 for line in lines:
                     self.leave(line, f"with {reason}", harmless=reason != REMARK)
-            sieve.report_unsure()
+            sieve.refuse_unsure()
 
         self.as_rows(kind, names, rows())
         self.units = sieve.units

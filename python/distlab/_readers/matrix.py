@@ -19,7 +19,7 @@ from typing import Any, NamedTuple
 import numpy as np
 
 from distlab._base.aliases import FloatArray
-from distlab._base.checks import short, warn
+from distlab._base.checks import short
 from distlab._base.files import LEGACY, text_of
 from distlab._base.spreadsheets import unescaped
 from distlab._readers import amounts, header
@@ -139,7 +139,7 @@ def _read_named(table: TableReader, rows: list[Row], unit_seconds: float) -> Mat
 def _find_columns(name: str, titles: list[str], rows: list[Row]) -> tuple[int, list[int]]:
     """Return the column with the names of the sites, and the columns with times.
 
-    Empty columns and a data frame's index are left out, and so are remarks, with a warning.
+    Empty columns and a data frame's index are left out, and so are remarks.
     """
     columns = {k: [cells[k] for _, cells in rows] for k in range(len(titles))}
     columns = {k: cells for k, cells in columns.items() if titles[k] or any(cells)}
@@ -155,8 +155,6 @@ def _find_columns(name: str, titles: list[str], rows: list[Row]) -> tuple[int, l
     places = [k for k in columns if k != name_place and k not in remarks and not (is_index and k == first)]
     if not places:
         raise ValueError(f"{name}: expected a column with the names of the sites, and one for each site")
-    if remarks and len(places) > 1:  # with a single column of times, it is a list of links and no matrix
-        warn(f"{name}: these columns have no times, and are ignored: {', '.join(titles[k] for k in remarks)}")
     return name_place, places
 
 

@@ -14,7 +14,7 @@ import unicodedata
 from itertools import islice
 from typing import NamedTuple
 
-from distlab._base.checks import short, warn
+from distlab._base.checks import short
 from distlab._base.files import LEGACY, open_text
 from distlab._base.spreadsheets import unescaped
 from distlab._readers.amounts import Unit
@@ -60,8 +60,12 @@ class _Reader(TableReader):
     def _is_comment(self, line: int, row: list[str]) -> bool:
         if trimmed_width(row) != trimmed_width(self.header.cells) or row[0].startswith("# "):
             return True
-        warn(f"{self.name}: line {line} begins with # but is read as a row; remove it if it is a comment")
-        return False
+        if self._lines[0].lstrip().startswith('"'):
+            return False
+        raise ValueError(
+            f"{self.name}: line {line} can be a comment or a row; write a space after the # of a comment, or "
+            "put the first cell of a row in quotes"
+        )
 
 
 def read(source: object, most: int) -> Records:

@@ -156,7 +156,7 @@ def _sheet_from_text(text: str, name: str, known: Callable[[str], bool]) -> Shee
     titles = _titles_with_units(list(map(unescaped, table.header.cells)), table.sieve)
     sheet = Sheet(name, titles, [], [line for line, _ in rows], table.kind, table.sieve.left_out)
     sheet.columns = [[row[k] for _, row in rows] for k in range(len(titles))]
-    table.sieve.report_unsure()
+    table.sieve.refuse_unsure()
     return sheet
 
 
@@ -173,7 +173,7 @@ def _drop_non_data_rows(sheet: Sheet) -> Sheet:
     data_row_numbers = {k for k, _ in sieve.data(nonblank_rows.items())}
     sheet.drop(sorted(nonblank_rows.keys() - data_row_numbers), "no data")
     sheet.titles, sheet.left_out = _titles_with_units(sheet.titles, sieve), sieve.left_out
-    sieve.report_unsure(sheet.noun)
+    sieve.refuse_unsure(sheet.noun)
     return sheet
 
 

@@ -19,7 +19,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from distlab._base.checks import short, warn
+from distlab._base.checks import short
 from distlab._base.files import LEGACY, open_text
 from distlab._base.spreadsheets import unescaped
 from distlab._readers import data_rows, header
@@ -58,7 +58,8 @@ def numbers(
 
     `where` selects rows by the text of other columns. A cell that is not a number raises an error that names
     its line, unless the cell is blank. With `positive`, every row needs a number above 0.
-    `wide` means that the table is known to have several columns.
+    `wide` means that the column is one of several that are read. Otherwise a last value that is the sum of
+    the others is left out as a total.
     """
     with open_text(source, LEGACY) as (stream, path):
         name = os.path.basename(path) or "text"
@@ -84,7 +85,9 @@ def numbers(
         raise EmptyError(f"{name}: column {column} is empty")
     values = parser.done()
     unit = with_units.convert(values, table.unit)
-    _warn_of_unlabelled_total(values, name, last_line)
+    if not wide and _ends_with_total(values):
+        table.sieve.leave(last_line, data_rows.SUMMARY)
+        values = values[:-1]
     title = table.header.cells[table.header.place(column, name)] if table.header.named else ""
     return NumberColumn(values, name, skipped, unit, table.sieve, title.strip())
 
@@ -152,12 +155,12 @@ def _needs_spaces(head: list[str], rows: list[list[str]], column: str | int, wid
     return numbers > 1 and is_number(rows[-1][0]) and not all(is_number(" ".join(row)) for row in rows[1:])
 
 
-def _warn_of_unlabelled_total(values: np.ndarray, name: str, line: int) -> None:
-    """Warn if the last value is the sum of the others, since it may be a total without a label."""
+def _ends_with_total(values: np.ndarray) -> bool:
+    """Return whether the last value is the sum of the others. Small whole numbers can be that by chance."""
     with np.errstate(over="ignore", invalid="ignore"):
         nonzero_count, total = np.count_nonzero(values[:-1]), values[:-1].sum()
-    if nonzero_count >= 5 and math.isclose(values[-1], total):
-        warn(f"{name}: line {line}: {total:g} is the sum of the values above it; if it is a total, remove it")
+    can_be_chance = abs(total) < 100 and bool((values == values.round()).all())
+    return nonzero_count >= 5 and math.isclose(values[-1], total) and not can_be_chance
 
 
 class TableReader:

@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import Any, NamedTuple
 
+from distlab._base import notices
 from distlab._base.checks import naming, seconds, short, suggestion
 from distlab._core import UnknownNameError
 from distlab._real.omissions import Omission
@@ -50,6 +51,7 @@ class Configuration(NamedTuple):
     """The settings and parameters read from a configuration, with the summary and warning about them.
 
     `unset` lists the parameters of components, such as a breaker, that the configuration lacks.
+    `typed` names the settings that come from a flat dict, and not from a file.
     """
 
     settings: dict[str, Any]
@@ -57,6 +59,7 @@ class Configuration(NamedTuple):
     summary: tuple[str, ...] = ()
     warning: str = ""
     unset: frozenset[str] = frozenset()
+    typed: frozenset[str] = frozenset()
 
 
 @dataclass(frozen=True)
@@ -156,6 +159,11 @@ class Product:
         values = self.values(given)
         with naming(f"preset {self.name}"):
             return self.derive(values)
+
+
+def note_idle(name: str, reason: str) -> None:
+    """Note that the product itself ignores a setting. `dl.preset` refuses one that the user has typed."""
+    notices.record([notices.Notice("unused", f"{name} has no effect {reason}", (name,))])
 
 
 def letters(name: str) -> str:

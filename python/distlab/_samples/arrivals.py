@@ -249,8 +249,13 @@ def _read_unstructured_lines(log: Log, unit: str | None) -> ArrivalTimes:
         and log.mostly(lambda text: not LEADING_NUMBER.fullmatch(text.strip()))
     ):
         _require_time_like_order(times, log.name, "the numbers with which the lines begin")
-        hint = "; if the comma is a decimal sign, write a point" if log.mostly(TWO_NUMBERS.fullmatch) else ""
-        warn(f"{log.name}: {description} is read as its time; name the column to confirm it{hint}")
+        if log.mostly(TWO_NUMBERS.fullmatch):
+            raise ValueError(
+                f"{log.name}: each line can be one number or two; write a point for a decimal comma, or name "
+                "the column of the times"
+            )
+        if unit is None:
+            raise ValueError(f"{log.name}: if {description} is its time, confirm that by giving its unit")
     return times, None, {"time": description}
 
 

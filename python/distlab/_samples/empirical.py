@@ -114,7 +114,7 @@ class Empirical:
         """Read samples from a column of a CSV file with one value in each row.
 
         Blank cells are skipped. Lines above the row of names are skipped, too. A row with more or fewer cells
-        than the row of names is an error. Totals, averages and repeated headers are left out with a warning.
+        than the row of names is an error. Totals, averages and repeated headers are left out.
 
         Parameters
         ----------
@@ -164,6 +164,7 @@ class Empirical:
         chosen = "".join(f", {key}={value}" for key, value in (where or {}).items())
         notes: tuple[str, ...] = (f"numbers read as {unit}",) if unit is not None else ()
         notes += (f"{blanks} blank cell{'s' if blanks > 1 else ''} skipped",) if blanks else ()
+        notes += tuple(sieve.list_notes())
         origin = f"{name}, column {column}{chosen}"
         about = {"reader": "from_csv", "origin": origin, "unit": si, "notes": notes}
         return measured.from_values(values * factor, about, tail)

@@ -14,7 +14,7 @@ from typing import Any
 import numpy as np
 
 from distlab._base.aliases import Array
-from distlab._base.checks import short, warn
+from distlab._base.checks import short
 from distlab._base.files import LEGACY, open_text
 from distlab._readers import tables
 from distlab._readers.amounts import number_and_unit
@@ -117,7 +117,7 @@ def read(source: Any, columns: object, where: Mapping[str, object] | None) -> tu
             numeric[place] = False
     chosen = _choose_columns(name, titles, numeric, columns)
     if not where:
-        _warn_of_mixed_series(name, titles, numeric, rows)
+        _refuse_mixed_series(name, titles, numeric, rows)
     nodes, throughput = (
         tables.numbers(source, column, where=where, most=ROWS_MAX, positive=True, wide=True)
         for column in (_unique_title_or_index(choice, titles) for choice in chosen)
@@ -127,7 +127,7 @@ def read(source: Any, columns: object, where: Mapping[str, object] | None) -> tu
     for role, parsed in zip(ROLES, (nodes, throughput), strict=True):
         if parsed.unit:
             summary += f"; {role} in {parsed.unit.text}"
-    return nodes.values, throughput.values, summary
+    return nodes.values, throughput.values, "; ".join([summary, *nodes.sieve.list_notes()])
 
 
 def _is_amount(cell: str) -> bool:
@@ -136,8 +136,8 @@ def _is_amount(cell: str) -> bool:
     return is_number(cell) or (unit is not None and unit.si in ("1/s", "byte/s"))
 
 
-def _warn_of_mixed_series(name: str, titles: list[str], numeric: list[bool], rows: list[list[str]]) -> None:
-    """Warn if a text column divides the rows into series, which probably belong to different systems."""
+def _refuse_mixed_series(name: str, titles: list[str], numeric: list[bool], rows: list[list[str]]) -> None:
+    """Raise if a text column divides the rows into series, which probably belong to different systems."""
     for k, title in enumerate(titles):
         if not title or numeric[k] or REPEAT.search(_title_words(title)):
             continue
@@ -145,9 +145,9 @@ def _warn_of_mixed_series(name: str, titles: list[str], numeric: list[bool], row
             text for text, count in Counter(row[k] for row in rows if row[k:]).items() if text and count > 2
         ]
         if len(series) > 1:
-            warn(
-                f"{name}: the rows in which {title!r} is {short(series[0])} and {short(series[1])} are "
-                "fitted together; if they are different systems, select one with where"
+            raise ValueError(
+                f"{name}: the rows in which {title!r} is {short(series[0])} and {short(series[1])} may be "
+                f"different systems; select one with where, or all of them with where={{{title!r}: {series}}}"
             )
 
 

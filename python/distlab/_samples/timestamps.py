@@ -15,7 +15,7 @@ from typing import NamedTuple
 import numpy as np
 
 from distlab._base import units
-from distlab._base.checks import short, warn
+from distlab._base.checks import short
 from distlab._readers.amounts import CellUnits, Unit, check_stated, is_duration
 from distlab._readers.decimals import Numbers, is_number
 
@@ -329,9 +329,6 @@ def _unwrap_rollovers(times: np.ndarray, period: int, lines: Sequence[int], name
         rollovers = sign * ((sign * steps < -period // 2).astype(np.int64) - (sign * steps > period - slack))
         unwrapped = times + np.concatenate([[0], np.cumsum(rollovers)]) * period
         if rises(sign * unwrapped):
-            if rollovers.any() and period == DAY:
-                line = lines[int(np.flatnonzero(rollovers)[0]) + 1]
-                warn(f"{name}: line {line}: the times have no date; midnight is taken to lie before it")
             return np.asarray(unwrapped)
     line = lines[int(np.argmin(steps)) + 1]
     raise ValueError(f"{name}: line {line}: the times have no {what} and are out of order; add the {what}")

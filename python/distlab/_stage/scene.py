@@ -154,7 +154,7 @@ class Scene(PlayedInPage):
             sentence = (
                 f"window: the scene ends at {take.recording.end:.6g} s, because it has too many records"
             )
-            warn(Notice("display", sentence, ("window",)))
+            warn(Notice("event", sentence, ("window",)))
         return take
 
     def _record_page(self, window: Window | None) -> Take:

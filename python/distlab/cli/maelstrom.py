@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import itertools
 import json
 import math
 import os
@@ -12,7 +13,7 @@ from argparse import Namespace
 from typing import TYPE_CHECKING
 
 from distlab._base import units
-from distlab._base.checks import check_seed, short, text_table, warn
+from distlab._base.checks import check_seed, short, text_table
 from distlab._base.files import check_folder, write_text
 from distlab._histories.elle_levels import BOUNDED
 from distlab._histories.isolation import check_isolation
@@ -89,14 +90,11 @@ def _workload_names() -> list[str]:
 
 
 def _with_hyphens(word: str) -> str:
-    """Replace a dash at the start of a flag by two hyphens, with a warning.
+    """Replace a dash at the start of a flag by two hyphens.
 
     Word processors turn hyphens into dashes, and the published command of Gossip Glomers 6c has one.
     """
-    flag = re.sub(r"^(?:[\u2013\u2014]-?|-[\u2013\u2014])(?=[a-z]{2})", "--", word)
-    if flag != word:
-        warn(f"{word} is read as {flag}; Maelstrom itself would pass it to the program as an argument")
-    return flag
+    return re.sub(r"^(?:[\u2013\u2014]-?|-[\u2013\u2014])(?=[a-z]{2})", "--", word)
 
 
 def _parse_availability(text: str | None) -> float:
@@ -181,8 +179,11 @@ def _prepare_store(folder: str, nodes: int) -> None:
     for name in ("results.json", "history.edn", "messages.html"):
         with contextlib.suppress(FileNotFoundError):
             os.remove(os.path.join(folder, name))
-    if os.path.exists(os.path.join(folder, f"n{nodes}.log")):
-        warn(f"in {folder}, the logs from n{nodes}.log on are those of an earlier run with more nodes")
+    for node in itertools.count(nodes):
+        try:
+            os.remove(os.path.join(folder, f"n{node}.log"))
+        except FileNotFoundError:
+            return
 
 
 def _store(run: ClusterRun, folder: str, report: JsonObject) -> None:

@@ -54,9 +54,6 @@ def node_count(args: Namespace) -> int:
     max_nodes = int(hosted().field("nodes").max)
     if not 1 <= count <= max_nodes:
         raise Mistake(f"--node-count must be from 1 to {max_nodes}, not {count}")
-    if names and names != [f"n{k}" for k in range(count)]:
-        ids = "the node is called n0" if count == 1 else f"the nodes are called n0 to n{count - 1}"
-        warn(f"the names in --nodes are not used: {ids}")
     return count
 
 

@@ -52,8 +52,7 @@ def test_a_row_of_totals_is_no_measurement() -> None:
     assert column("id,ms\n1,5.25\n2,7.5\nTotal,12.75\n,\n") == [5.25, 7.5]
     assert column("id;ms\n1;5,3\n2;7,5\nSumme;12,7\n") == [5.3, 7.5]
     assert column("path,ms\n/a,5\n/b,7\n/cart/total,6\n") == [5, 7, 6]
-    with pytest.warns(dl.DistlabWarning, match="line 7: 15 is the sum"):
-        assert column("ms\n1\n2\n3\n4\n5\n15\n") == [1, 2, 3, 4, 5, 15]
+    assert column("ms\n1\n2\n3\n4\n5.5\n15.5\n") == [1, 2, 3, 4, 5.5]
 
 
 def test_thousands_are_known_from_other_cells() -> None:

@@ -102,6 +102,10 @@ def test_json_may_have_comments_and_a_fence():
 ])  # fmt: skip
 def test_a_reply_that_was_not_understood_lets_no_check_pass(text, tmp_path):
     (path := tmp_path / "history").write_text(text)
+    if text.startswith("{"):
+        with pytest.raises(ValueError, match='line 2: the key of the result must be "value"'):
+            dl.check_linearizable(path, "register")
+        return
     with pytest.warns(dl.DistlabWarning, match="line 2 was left out"):
         assert dl.check_linearizable(path, "register").valid is None
 

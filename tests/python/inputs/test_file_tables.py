@@ -101,12 +101,12 @@ def test_an_empty_table_is_undecided(save, text):
     assert main(["fit-scalability", save(text)]) == main(["run", STORE, f"labels=@{save(text)}"]) == 3
 
 
-def test_what_is_left_out_or_filled_in_is_named(save, capsys):
+def test_a_column_that_is_left_out_is_named(save, capsys):
     path = save("name,values,target,remarks\nendpoint,,FALSE,from the router\nstatus,5,,\n")
     assert main(["run", STORE, f"labels=@{path}", "pods=2"]) == 0
     told = capsys.readouterr().err
     assert "read t.csv: table with commas, 2 rows" in told and "ignored: remarks" in told
-    assert "t.csv: line 2: values is blank, so it is 1" in told
+    assert "is blank" not in told
 
 
 @pytest.mark.parametrize(

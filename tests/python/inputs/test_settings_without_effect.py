@@ -1,4 +1,4 @@
-"""The presets of products warn that a setting has no effect exactly when it has none.
+"""The presets of products say that a setting has no effect exactly when it has none.
 
 Each case tries all combinations of some settings that depend on each other. The witness is the preset itself:
 a setting has an effect if leaving it out changes the parameters of the model.
@@ -6,10 +6,11 @@ a setting has an effect if leaving it out changes the parameters of the model.
 
 import itertools
 import re
-import warnings
 
 import pytest
 
+import distlab as dl
+from distlab._base import notices
 from distlab._real.products import PRODUCTS
 
 pytestmark = pytest.mark.tier("quick")
@@ -50,13 +51,13 @@ CASES = [
 
 
 def derive(product, settings):
-    """Return the model's parameters, or None if the settings are refused, and the warnings."""
-    with warnings.catch_warnings(record=True, action="always") as caught:
+    """Return the model's parameters, or None if the settings are refused, and what is said of them."""
+    with notices.recording(silent=True) as caught:
         try:
             parameters = PRODUCTS[product].parameters(settings)
         except (ValueError, TypeError):
             parameters = None
-    return parameters, "\n".join(str(warning.message) for warning in caught)
+    return parameters, "\n".join(notice.sentence for notice in caught)
 
 
 def combinations(choices):
@@ -101,15 +102,15 @@ def test_a_keyword_is_called_idle_exactly_if_it_changes_no_parameter(product, na
             "command-timeout",
             ["8s", "9s"],
             {"election-timeout": [1000, 2000, 5000]},
-            "no effect beyond",
+            "before command-timeout",
         ),
-        ("haproxy", "option redispatch", [1, 2], HASHED, "the interval of option redispatch"),
+        ("haproxy", "option redispatch", [1, 2], HASHED, "option redispatch has no effect beyond"),
         (
             "haproxy",
             "timeout check",
             ["3s", "4s"],
             {"check": ["on"], "option httpchk": ["on", "off"]},
-            "the length of timeout check",
+            "timeout check has no effect beyond",
         ),
         (
             "prometheus",
@@ -144,5 +145,16 @@ def test_no_setting_that_acts_is_called_idle(product):
     assert defaults and not warned
     for setting, value in itertools.product(PRODUCTS[product].settings, ["0", "3", "2000", "true", "false"]):
         parameters, warned = derive(product, {setting.name: value})
-        if re.search(rf": {setting.name} has no effect(?! beyond)", warned):
+        if re.search(rf"(^|: ){setting.name} has no effect(?! beyond)", warned, re.MULTILINE):
             assert parameters in (None, defaults), (setting.name, value)
+
+
+def test_an_idle_setting_is_refused_unless_a_file_has_it_or_some_point_uses_it(tmp_path):
+    with pytest.raises(ValueError, match="fail_timeout has no effect with max_fails=0; change that"):
+        dl.preset("nginx", settings={"max_fails": 0, "fail_timeout": "5s"})
+    dl.preset("nginx", settings={"max_fails": [0, 2], "fail_timeout": "5s"})
+    (path := tmp_path / "nginx.conf").write_text(
+        "upstream app { server a max_fails=0 fail_timeout=5s; }\n"
+        "server { location / { proxy_pass http://app; } }"
+    )
+    assert "fail_timeout has no effect with max_fails=0" in dl.preset("nginx", settings=path).summary()

@@ -77,9 +77,8 @@ def test_a_missing_value_in_a_frame_of_integers_is_blank():
     assert dl.topology(frame).columns == dl.topology([[0, 12], [12, 0]]).columns
 
 
-def test_a_column_of_remarks_gets_a_warning():
-    with pytest.warns(dl.DistlabWarning, match="are ignored: note"):
-        links = dl.topology(io.StringIO(",note,a,b\na,new,0,8\nb,,8,0\n"))
+def test_a_column_of_remarks_is_skipped():
+    links = dl.topology(io.StringIO(",note,a,b\na,new,0,8\nb,,8,0\n"))
     assert links.columns["delay"] == [0.004, 0.004]
 
 
@@ -192,15 +191,16 @@ def test_a_damaged_file_is_read_or_refused():
 def test_the_zeros_of_half_a_matrix_are_blank(half):
     whole = np.array([[1, 12, 150], [12, 1, 140], [150, 140, 1]])
     assert dl.topology(half(whole)).columns == dl.topology(whole).columns
-    with pytest.warns(dl.DistlabWarning, match="is 0, so the delay of the way back is used"):
-        one_way = dl.topology(half(whole), measure="one_way")
-    assert one_way.columns == dl.topology(2 * whole).columns
+    assert dl.topology(half(whole), measure="one_way").columns == dl.topology(2 * whole).columns
+    whole[0, 1] = 0
+    with pytest.raises(ValueError, match="is 0; leave it blank for the delay of the way back"):
+        dl.topology(whole, measure="one_way")
 
 
-def test_a_zero_in_both_directions_is_a_link_without_delay():
+def test_a_zero_in_both_directions_is_a_link_without_delay_only_between_nodes():
     assert dl.topology([[0, 0, 80], [0, 0, 80], [80, 80, 0]]).columns["delay"][0] == 0
-    with pytest.warns(dl.DistlabWarning, match=r"\['a', 'b'\] is 0 in both directions"):
-        assert dl.topology({"a": {"b": 0, "c": 80}, "b": {"c": 80}}).columns["delay"][0] == 0
+    with pytest.raises(ValueError, match=r"\['a', 'b'\] is 0 in both directions"):
+        dl.topology({"a": {"b": 0, "c": 80}, "b": {"c": 80}})
 
 
 @pytest.mark.parametrize("metadata", [{"unit": "ms", "days": 7}, {"regions": SITES, "unit": "ms"}, "May"])

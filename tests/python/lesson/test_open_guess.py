@@ -132,7 +132,6 @@ def test_fast_mode_is_no_edit(told):
     [({"servers": 2}, Y), ({"rates": (20, 51, 80)}, Y), ({"rates": (20, 50, 60, 80)}, Y), ({}, "latency_p99"),
      ({}, "throughput")],
 )  # fmt: skip
-@pytest.mark.filterwarnings("error:.*is not a label")
 def test_an_edited_plot_judges_nothing_and_has_its_own_labels(told, changes, y):
     picture = sweep(**changes).plot(y=y, guess=told)
     assert told.edited and told._entry()["truth"] is None and "Wait" not in picture.axes.get_ylabel()
@@ -149,9 +148,8 @@ def test_edited_arrays_keep_the_labels_of_the_question(told):
 
 
 def test_levels_that_do_not_fit_another_column_are_left_out(told):
-    with pytest.warns(dl.DistlabWarning, match="leaves out its levels"):
-        sweep().plot(y="throughput", levels={"promise": "30ms"}, guess=told)
-    assert told.edited
+    picture = sweep().plot(y="throughput", levels={"promise": "30ms"}, guess=told)
+    assert told.edited and not any("promise" in text.get_text() for text in picture.axes.texts)
     with pytest.raises((KeyError, ValueError), match="latency_maen"):
         sweep().plot(y="latency_maen", guess=told)
 

@@ -255,14 +255,15 @@ def test_partitions_are_those_of_jepsen():
 
 @pytest.mark.parametrize(
     ("flags", "said"),
-    [("--nodes n1,n2", "called n0 to n1"), ("--topology line", "no effect on the workload"),
+    [("--nodes n1,n2", ""), ("--topology line", "no effect on the workload"),
      ("--latency-dist uniform", "without --latency"), ("--nemesis-interval 1", "without --nemesis"),
      ("--node-count 1 --nemesis partition", "single node"),
-     ("\u2013-nemesis partition", "read as --nemesis")],
+     ("\u2013-nemesis partition", "row 0 of faults")],
 )  # fmt: skip
-def test_what_maelstrom_accepts_runs_with_a_warning(flags, said, command, capsys):
+def test_what_maelstrom_accepts_runs_and_an_idle_flag_is_named(flags, said, command, capsys):
     assert command(f"-w echo --time-limit 1 {flags}")[0] == 0
-    assert said in capsys.readouterr().err
+    warned = capsys.readouterr().err
+    assert said in warned and bool(said) == bool(warned)
 
 
 def test_logs_of_the_network_repeated_tests_and_a_rate_of_0(command, capsys, tmp_path):

@@ -68,15 +68,15 @@ def test_a_forgotten_await(handler):
     assert is_at_marked_line(error)
 
 
-def test_a_call_that_stays_in_an_attribute_is_a_warning_at_the_end():
+def test_a_call_that_stays_in_an_attribute_is_an_error_at_the_end():
     class Storing(Base):
         def on_start(self):
             self.value = self.call("lin-kv", "read")
             self.values = [self.call(node, "get") for node in self.node_ids]
 
-    with pytest.warns(dl.DistlabWarning, match="was called without await") as caught:
+    with pytest.raises(dl.NodeError, match="was called without await") as caught:
         dl.Cluster([Storing], **QUIET).run()
-    text = " ".join(str(warning.message) for warning in caught)
+    text = str(caught.value)
     assert "self.value: call" in text and "self.values: call" in text
 
 
@@ -201,7 +201,7 @@ def test_a_real_sleep_is_told_of_the_simulated_one():
         def on_start(self):
             time.sleep(0)
 
-    with pytest.warns(dl.DistlabWarning, match="no simulated time passes.*await self.sleep"):
+    with pytest.raises(TypeError, match="no simulated time passes.*await self.sleep"):
         dl.Cluster([Sleeper], **QUIET).run()
 
 

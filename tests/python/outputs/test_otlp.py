@@ -1,7 +1,6 @@
 """OTLP files, read with OpenTelemetry's own message classes and compared with the tables of the run."""
 
 import base64
-import json
 import re
 import sys
 import time
@@ -174,11 +173,11 @@ def test_a_table_has_the_quantiles_of_its_histograms():
         one.table("lod")
 
 
-def test_an_empty_file_is_valid_and_explained(tmp_path):
-    with pytest.warns(UserWarning, match="increase span_sampling"):
+def test_an_empty_file_is_refused(tmp_path):
+    with pytest.raises(ValueError, match="increase span_sampling"):
         dl.run("services.graph", jobs=10, span_sampling=0).to_otlp(tmp_path / "none.json")
-    assert json.loads((tmp_path / "none.json").read_text()) == {"resourceSpans": []}
-    with pytest.warns(UserWarning, match="decrease interval"):
+    assert not list(tmp_path.iterdir())
+    with pytest.raises(ValueError, match="decrease interval"):
         dl.run("services.graph", jobs=10).to_otlp(tmp_path / "none.json", "metrics")
 
 

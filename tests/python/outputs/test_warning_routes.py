@@ -33,7 +33,7 @@ pytestmark = pytest.mark.may_warn(
     "left_out",
     "missed",
     "overload",
-    "own_code: uses time.sleep",
+    "own_code: uses the real clock",
     "precision",
     "setting: timeout",
     "setting: zones",
@@ -47,11 +47,11 @@ ABOUT_THE_SWEEP = ("missed", "flat_axis", "precision", "outdated", "display", "o
 MIDDLE, WHOLE = {1}, {0, 1, 2}
 
 
-class Sleeping:
-    """A policy that waits in real time."""
+class Timing:
+    """A policy that reads the real clock."""
 
     def retry(self, attempt):
-        time.sleep(0)
+        time.time()
 
 
 class Case(NamedTuple):
@@ -98,7 +98,7 @@ CASES = {
     "precision": Case(
         STATION, {"jobs": [3000, 20, 4000], "arrival_rate": 20, "precision": 0.1, "reps": 5, "reps_max": 5}
     ),
-    "own_code": Case(GRAPH, {"error_probability": [0.1, 0.2, 0.3], "jobs": 20, "retry": Sleeping}, WHOLE),
+    "own_code": Case(GRAPH, {"error_probability": [0.1, 0.2, 0.3], "jobs": 20, "retry": Timing}, WHOLE),
 }
 each_code = pytest.mark.parametrize("code", CODES)
 

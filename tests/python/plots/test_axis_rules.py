@@ -5,7 +5,6 @@ from math import inf, nan
 import numpy as np
 import pytest
 
-import distlab as dl
 from distlab._base.descriptors import Column, Field
 from distlab._plots import cumulative, plan, scales
 from distlab._plots.formula import Formula
@@ -119,8 +118,7 @@ def test_a_label_converts_the_numbers():
         scale = scales.scale_of(formula(text).column, "Title", label)
         assert (scale.label, scale.factor) == (shown, pytest.approx(factor)), text
     assert scales.scale_of(formula("1000 * wait").column, "", "Wait (ms)").factor == 1
-    with pytest.warns(dl.DistlabWarning, match="whose unit is none"):
-        assert scales.scale_of(COLUMNS["jobs"], "Jobs", "Size (GB)").label == "Jobs"
+    assert scales.scale_of(COLUMNS["jobs"], "Jobs", "Size (GB)").label == "Jobs"
 
 
 def test_numbers_in_another_unit_are_placed_on_an_axis():

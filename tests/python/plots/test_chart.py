@@ -61,8 +61,7 @@ def test_units_in_words(said, unit, size):
 
 
 def test_a_label_of_another_quantity_is_not_used(exact):
-    with pytest.warns(dl.DistlabWarning, match="is not a label for latency_mean"):
-        assert exact.plot(y="latency_mean", ylabel="Lost (%)").axes.get_ylabel() == "Mean latency (ms)"
+    assert exact.plot(y="latency_mean", ylabel="Lost (%)").axes.get_ylabel() == "Mean latency (ms)"
 
 
 def test_a_count_is_a_percentage_only_if_it_can_be_a_share_of_runs():

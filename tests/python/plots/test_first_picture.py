@@ -62,15 +62,15 @@ def test_noise_is_not_a_movement():
 
 
 def test_a_negligible_movement_is_none():
-    with pytest.warns(dl.DistlabWarning, match="moves no result by 0.1 % or more"):
-        dl.sweep("queueing.analytic", arrival_rate=[70, 70.0001]).plot()
+    ax = dl.sweep("queueing.analytic", arrival_rate=[70, 70.0001]).plot().axes
+    assert "moves no result by 0.1 % or more" in " ".join(ax.texts[-1].get_text().split())
 
 
 def test_the_picture_names_the_condition_that_never_held():
     with pytest.warns(dl.DistlabWarning, match="changed nothing"):
         s = dl.sweep("services.graph", max_attempts=[2, 3], jobs=200, reps=2)
-    with pytest.warns(dl.DistlabWarning, match="max_attempts moves no metric: it applies only if"):
-        assert "applies only if" in " ".join(s.plot().axes.texts[-1].get_text().split())
+    text = " ".join(s.plot().axes.texts[-1].get_text().split())
+    assert "max_attempts moves no metric: it applies only if" in text
 
 
 @pytest.mark.filterwarnings("error")

@@ -18,20 +18,17 @@ def rare():
 
 @pytest.mark.parametrize("y", ["false_ejections", "1 - false_ejections", ["utilisation", "false_ejections"]])
 def test_a_mean_below_one_is_no_share_if_a_run_counts_several(rare, y):
-    with pytest.warns(dl.DistlabWarning, match="false_ejections, which is a count"):
-        ax = rare.plot(y=y, ylabel="Runs (%)", ax=Figure().subplots())
+    ax = rare.plot(y=y, ylabel="Runs (%)", ax=Figure().subplots())
     assert "%" not in ax.get_ylabel() and ax.get_ylim()[1] < 2
 
 
 def test_nor_is_it_along_x(rare):
-    with pytest.warns(dl.DistlabWarning, match="false_ejections, which is a count"):
-        assert "%" not in rare.plot(x="false_ejections", y="utilisation", xlabel="Runs (%)").axes.get_xlabel()
+    assert "%" not in rare.plot(x="false_ejections", y="utilisation", xlabel="Runs (%)").axes.get_xlabel()
 
 
 @pytest.mark.filterwarnings("error")
-def test_a_share_of_the_runs_warns_unless_the_label_says_so():
+def test_a_share_of_the_runs_gets_a_label_that_says_so():
     counted = [("violations", np.array([0, 1, np.nan]))]
     for label in "Runs with two chosen values (%)", "Storms that violate safety (%)":
         assert percentages.checked_label(label, counted) == label
-    with pytest.warns(dl.DistlabWarning, match="share of the runs in which it is 1"):
-        assert percentages.checked_label("Requests (%)", counted) == "Requests (%)"
+    assert percentages.checked_label("Failed (%)", counted) == "Failed (% of runs)"

@@ -91,12 +91,12 @@ def test_a_method_of_the_instance_is_reported():
         fingerprint(Late)
 
 
-def test_a_default_that_hides_an_input_warns():
+def test_a_default_that_hides_an_input_is_refused():
     class Sized(dl.policies.eviction.LRU):
         def __init__(self, capacity=100):
             super().__init__()
 
-    with pytest.warns(UserWarning, match="does not get the model's capacity"):
+    with pytest.raises(TypeError, match="does not get the model's capacity"):
         dl.policy(Sized)
 
 
@@ -108,9 +108,11 @@ def test_a_missing_seed_and_real_time_warn():
         datetime.datetime.now(datetime.UTC)
 
     fingerprint(dl.policy(seeded, seed=1))
-    for policy, text in (seeded, "without a seed"), (dated, "real clock"), (lambda: time.sleep(0), "sleep"):
+    for policy, text in (seeded, "without a seed"), (dated, "real clock"):
         with pytest.warns(UserWarning, match=text):
             fingerprint(policy)
+    with pytest.raises(TypeError, match="no simulated time passes"):
+        fingerprint(lambda: time.sleep(0))
 
 
 def test_a_name_means_the_variable_before_an_older_version(monkeypatch):

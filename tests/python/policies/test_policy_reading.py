@@ -86,8 +86,8 @@ def test_a_mistake_is_found_before_the_run(policy, message):
         dl.run(GRAPH, retry=policy)
 
 
-def test_a_method_that_nobody_calls_warns():
-    with pytest.warns(dl.DistlabWarning, match="Mine.on_success is never called"):
+def test_a_method_that_nobody_calls_is_refused():
+    with pytest.raises(TypeError, match="Mine.on_success is never called"):
         reading.read(kind(retry=Plain.retry, on_success=lambda self: None), "retry")
 
 

@@ -152,8 +152,7 @@ def test_what_would_repeat_runs_by_itself_does_without_the_class(monkeypatch, tm
     assert "An invariant is violated" in str(saved)
     with pytest.warns(dl.DistlabWarning, match="needs a replay, but the policy Lost is not known"):
         assert saved.frame("services")["utilisation"].equals(made.frame("services")["utilisation"])
-    with pytest.warns(dl.DistlabWarning, match="course over time is not shown, because the policy Lost"):
-        assert "latency" in run.plot().caption
+    assert "latency" in run.plot().caption
 
 
 KILLED = """

@@ -105,8 +105,7 @@ def test_a_request_that_is_logged_when_it_begins_and_when_it_ends():
         start = {"time": f"{t:%F %T}", "req": {"url": "/a", "headers": {"host": f"h{k % 2}.example.org"}}}
         return json.dumps(start) + "\n" + json.dumps({"time": f"{t:%F %T}", "res": {"statusCode": 200}})
 
-    with pytest.warns(dl.DistlabWarning, match="40 lines without req.url"):
-        assert times(rows("", write)) == SECONDS
+    assert times(rows("", write)) == SECONDS
     with pytest.warns(dl.DistlabWarning, match="40 lines without req.url"):
         assert dl.read_requests(rows("", write)).columns["key"].tolist() == [0, 1] * 20
 
@@ -147,5 +146,6 @@ def test_two_systems_in_one_load_test(tmp_path):
     path = tmp_path / "load.csv"
     measured = [(1, 100), (2, 190), (4, 350), (8, 500), (16, 560)]
     path.write_text("db,threads,tps\n" + "".join(f"{db},{n},{x}\n" for db in "ab" for n, x in measured))
-    with pytest.warns(dl.DistlabWarning, match="'db' is 'a' and 'b' are fitted together"):
+    with pytest.raises(ValueError, match="'db' is 'a' and 'b' may be different systems"):
         dl.fit_scalability(path)
+    assert dl.fit_scalability(path, where={"db": ["a", "b"]}).throughput.size == 10

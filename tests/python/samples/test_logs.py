@@ -91,8 +91,7 @@ def test_the_order_of_day_and_month_is_confirmed_or_refused():
 
 def test_times_without_a_date():
     for order in (1, -1):
-        with pytest.warns(dl.DistlabWarning, match="midnight is taken to lie before"):
-            assert times([f"{t:%I:%M:%S %p}" for t in MOMENTS[::order]]) == SECONDS
+        assert times([f"{t:%I:%M:%S %p}" for t in MOMENTS[::order]]) == SECONDS
     assert times("Feb 28 23:59:59 a\nMar  1 00:00:01 a\n") == [0, 2]
 
 
@@ -165,7 +164,6 @@ def test_what_was_read_and_left_out_is_said():
     with pytest.warns(dl.DistlabWarning) as seen:
         said = dl.read_requests(text).source
     assert {str(warning.message) for warning in seen} == {
-        "requests: left out 1 line without request.uri: line 1",
         "requests: left out 1 line without a GET or HEAD request: line 2",
         "requests: left out 1 line without a JSON object: line 62",
     }
@@ -173,7 +171,7 @@ def test_what_was_read_and_left_out_is_said():
         "requests: JSON lines; key = request.host + request.uri, size = size, time = ts; "
         "59 requests over 19.35 h from 2025-12-31 20:25:08 UTC; 3 lines left out"
     )
-    with pytest.warns(dl.DistlabWarning, match=r"without (request.uri: line 1|a JSON object: line 62)"):
+    with pytest.warns(dl.DistlabWarning, match="without a JSON object: line 62"):
         assert times(text) == SECONDS
     with pytest.warns(dl.DistlabWarning, match="left out 1 line without a time: line 3"):
         assert times("time,status\n1,200\n,200\n4,200\n") == [0, 3]

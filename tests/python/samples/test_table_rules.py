@@ -1,5 +1,6 @@
-"""What people add to a table means the same to every reader, and no row is left out in silence."""
+"""What people add to a table means the same to every reader, and a row that can mean two things is refused."""
 
+import contextlib
 import pickle
 import re
 import warnings
@@ -23,10 +24,23 @@ def fit(path):
     return found.value[found.column == "latency_p99"]
 
 
+def from_csv(path):
+    found = dl.empirical.from_csv(path, "p99", unit="ms")
+    warnings.warn(" ".join(found.source.notes), stacklevel=1)
+    return found.samples
+
+
+def fit_scalability(path):
+    found = dl.fit_scalability(path)
+    warnings.warn(found.source, stacklevel=1)
+    return found.throughput
+
+
+NAMING = ("fit", "from_csv", "fit_scalability")  # their results name the lines that were left out
 READERS = {  # each gives one value for each row
     "fit": fit,
-    "from_csv": lambda path: dl.empirical.from_csv(path, "p99", unit="ms").samples,
-    "fit_scalability": lambda path: dl.fit_scalability(path).throughput,
+    "from_csv": from_csv,
+    "fit_scalability": fit_scalability,
     "table": lambda path: dl.table(path).columns["clients"],
     "arrivals": lambda path: dl.arrivals(path, "p99", unit="ms")["arrival_times"].columns["time"],
     "requests": lambda path: dl.read_requests(path, time="p99", unit="ms").columns["time"],
@@ -78,7 +92,10 @@ def test_an_addition_changes_nothing_and_is_named(read, reader, addition):
     for separator in ",;":
         found, said = read(READERS[reader], rows, separator=separator)
         assert found == clean and len(found) == len(ROWS)
-        assert re.search(lines, said)
+        if reader in NAMING or addition.startswith(("remark", "fence")):
+            assert re.search(lines, said)
+        else:
+            assert not said
 
 
 @pytest.mark.parametrize("reader", READERS)
@@ -116,9 +133,10 @@ def test_a_row_of_units_must_agree_with_the_argument(read, reader):
 
 
 @pytest.mark.parametrize("reader", READERS)
-def test_a_last_row_of_all_is_data_unless_every_number_agrees(read, reader):
-    found, said = read(READERS[reader], [*ROWS, "64,All,2750,70"])
-    assert len(found) == len(ROWS) + 1 and "'All' is read as data" in said
+def test_a_last_row_of_all_is_refused_if_only_some_numbers_agree(read, reader):
+    assert len(read(READERS[reader], [*ROWS, "64,All,810,70"])[0]) == len(ROWS) + 1
+    with pytest.raises(ValueError, match="line 8: 'All' can be a summary or data"):
+        read(READERS[reader], [*ROWS, "64,All,2750,70"])
 
 
 @pytest.mark.parametrize("reader", ["from_csv", "arrivals", "requests"])
@@ -209,9 +227,9 @@ def test_the_command_line_takes_the_unit_from_the_file(tmp_path, capsys):
     ],
 )
 def test_a_service_may_have_any_name(read, rows, is_unsure):
-    names, said = read(lambda path: dl.table(path).columns["name"], rows.split(), "name,calls,workers")
-    assert names == [row.partition(",")[0] for row in rows.split()]
-    assert ("is read as data" in said) == is_unsure
+    with pytest.raises(ValueError, match="can be a summary") if is_unsure else contextlib.nullcontext():
+        names, said = read(lambda path: dl.table(path).columns["name"], rows.split(), "name,calls,workers")
+        assert names == [row.partition(",")[0] for row in rows.split()] and not said
 
 
 def test_a_label_that_is_asked_for_is_data():
@@ -239,7 +257,7 @@ def test_a_pickled_log_finds_its_class():
 def test_a_row_can_be_turned_into_a_comment(read, reader):
     found, said = read(READERS[reader], [*ROWS[:3], "# 5,a,400,17", *ROWS[3:]])
     assert found == read(READERS[reader], ROWS)[0]
-    assert ("line 5" in said) == (reader not in ("arrivals", "requests"))  # a log counts its comments
+    assert ("line 5" in said) == (reader in NAMING)
 
 
 def with_first_column(title, cells):
@@ -268,15 +286,38 @@ def test_extremes_are_left_out(read, reader):
 
 
 @pytest.mark.parametrize("reader", READERS)
-@pytest.mark.parametrize("row", ["7,Subtotal,630,37", "7,Total,630,37", "7,total,630,37", "2,Mean,210,12.3"])
-def test_a_summary_in_the_middle_is_named(read, reader, row):
-    assert "line 5" in read(READERS[reader], [*ROWS[:3], row, *ROWS[3:]])[1]
+@pytest.mark.parametrize("row", ["7,Subtotal,630,37", "7,Total,630,37", "7,total,630,37", ",Mean,210,12.3"])
+def test_a_summary_in_the_middle_is_left_out(read, reader, row):
+    assert read(READERS[reader], [*ROWS[:3], row, *ROWS[3:]])[0] == read(READERS[reader], ROWS)[0]
+
+
+@pytest.mark.parametrize("reader", READERS)
+def test_each_group_may_have_a_total_that_must_add_up(read, reader):
+    rows = [*ROWS[:2], "3,Total,290,22", *ROWS[2:4], "12,Total,900,35", *ROWS[4:]]
+    assert read(READERS[reader], rows)[0] == read(READERS[reader], ROWS)[0]
+    with pytest.raises(ValueError, match="line 4: 'Total' can be a summary or data; remove the row"):
+        read(READERS[reader], [*ROWS[:2], "3,Total,5,13", *ROWS[2:]])
+
+
+def test_a_total_needs_no_label():
+    def count(*values):
+        return tables.numbers("ms\n" + "".join(f"{value}\n" for value in values), "ms", most=9).values.size
+
+    assert count(12.5, 30, 7, 41, 9, 99.5) == count(120, 30, 7, 41, 9, 207) == 5
+    assert count(1, 1, 2, 4, 8, 16) == 6
+
+
+def test_a_row_that_begins_with_a_hash_needs_quotes():
+    with pytest.raises(ValueError, match="line 3 can be a comment or a row"):
+        dl.table("name,workers\nweb,1\n#db,2\n")
+    assert list(dl.table('name,workers\nweb,1\n"#db",2\n').columns["name"]) == ["web", "#db"]
 
 
 @pytest.mark.parametrize("reader", ["fit", "from_csv", "fit_scalability", "table"])
-def test_points_that_may_separate_thousands_get_a_warning(read, reader):
+def test_points_that_may_separate_thousands_are_refused(read, reader):
     rows = [f"{k},a,{k}.040,{k}.040" for k in range(1, 7)]
-    assert "'1.040' is read as 1.04, not as 1040" in read(READERS[reader], rows, separator=";")[1]
+    with pytest.raises(ValueError, match="'1.040' can be 1.04 or 1040"):
+        read(READERS[reader], rows, separator=";")
     assert "1040" not in read(READERS[reader], rows)[1]
 
 

@@ -63,8 +63,8 @@ def test_a_real_range_is_searched_although_the_default_is_whole(between, k):
 
 
 def test_a_range_of_two_integers_is_not_searched_in_silence():
-    with pytest.warns(dl.DistlabWarning, match="only 0 and 1 are tried"):
-        assert dl.solve(line, vary="k", between=(0, 1), column="y", target=1.5).value == 1
+    with pytest.raises(ValueError, match=r"write the range \(0.0, 1.0\)"):
+        dl.solve(line, vary="k", between=(0, 1), column="y", target=1.5)
 
 
 def test_a_function_and_a_model_share_axes_that_differ_in_name_and_unit():

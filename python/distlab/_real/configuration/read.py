@@ -241,5 +241,5 @@ def _build_configuration(reading: Reading, reader: Reader) -> Configuration:
         sources = [*dict.fromkeys(os.path.basename(path) or "text" for path in reading.files), reading.chosen]
         used = [*settings, *(f"{name}={value}" for name, value in reading.parameters.items())]
         summary.insert(0, f"Read: {', '.join(filter(None, sources))}. Used: {', '.join(used) or 'nothing'}.")
-    unset = frozenset(reading.unset)
-    return Configuration(settings, reading.parameters, tuple(summary), " ".join(warning), unset)
+    unset, typed = frozenset(reading.unset), frozenset(reading.own)
+    return Configuration(settings, reading.parameters, tuple(summary), " ".join(warning), unset, typed)

@@ -9,7 +9,18 @@ from typing import Any
 
 from distlab._base.checks import warn
 from distlab._real.omissions import Omission, chosen, fault, given, result
-from distlab._real.product import Product, Reader, Setting, Values, count, go_duration, number, switch, word
+from distlab._real.product import (
+    Product,
+    Reader,
+    Setting,
+    Values,
+    count,
+    go_duration,
+    note_idle,
+    number,
+    switch,
+    word,
+)
 from distlab._real.products.resilience4j import CALLER_HAS_REPLICAS
 
 ATTEMPTS_MAX = 5  # gRPC lowers a larger maxAttempts to this
@@ -47,22 +58,22 @@ def _has_section(values: Values, section: str, names: tuple[str, ...]) -> bool:
     return not missing
 
 
-def _warn_if_changed(values: Values, names: tuple[str, ...], condition: str) -> None:
+def _note_if_changed(values: Values, names: tuple[str, ...], condition: str) -> None:
     for setting in SETTINGS:
         if setting.name in names and values[setting.name] != setting.value(setting.default):
-            warn(f"preset grpc: {setting.name} has no effect {condition}")
+            note_idle(setting.name, condition)
 
 
 def _capped_value(values: Values, name: str, largest: int) -> int:
     if values[name] > largest:
-        warn(f"preset grpc: {name} has no effect beyond {largest}")
+        warn(f"preset grpc: gRPC limits {name} to {largest}", code="setting")
     return int(min(values[name], largest))
 
 
 def _derive_balancing(values: Values) -> dict[str, Any]:
     balancer = BALANCERS[values["loadBalancingConfig"]]
     if balancer != "least_request":
-        _warn_if_changed(values, ("choiceCount",), "without least_request")
+        _note_if_changed(values, ("choiceCount",), "without least_request")
         return {"balancer": balancer}
     return {"balancer": balancer, "balancer_choices": _capped_value(values, "choiceCount", CHOICES_MAX)}
 
@@ -70,7 +81,7 @@ def _derive_balancing(values: Values) -> dict[str, Any]:
 def _derive_retries(values: Values) -> dict[str, Any]:
     is_throttled = _has_section(values, "retryThrottling", RETRY_THROTTLING)
     if not _has_section(values, "retryPolicy", RETRY_POLICY):
-        _warn_if_changed(values, RETRY_THROTTLING, "without a retryPolicy")
+        _note_if_changed(values, RETRY_THROTTLING, "without a retryPolicy")
         return {"max_attempts": 1}
 
     parameters = {
@@ -92,10 +103,10 @@ def _derive_retries(values: Values) -> dict[str, Any]:
 
 def _derive_ejection(values: Values) -> dict[str, Any]:
     if not values["successRateEjection"]:
-        _warn_if_changed(values, EJECTION_SETTINGS, "without successRateEjection")
+        _note_if_changed(values, EJECTION_SETTINGS, "without successRateEjection")
         return {}
     if values["loadBalancingConfig"] == "pick_first":  # pick_first ignores ejections
-        _warn_if_changed(values, ("successRateEjection", *EJECTION_SETTINGS), "with pick_first")
+        _note_if_changed(values, ("successRateEjection", *EJECTION_SETTINGS), "with pick_first")
         return {}
     return {
         "outlier_detection": "success_rate",

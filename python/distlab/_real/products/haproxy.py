@@ -8,7 +8,7 @@ from typing import Any
 
 from distlab._base.checks import short, warn
 from distlab._real.omissions import Omission, chosen, fault, given, result, setting
-from distlab._real.product import Product, Setting, Values, count, proxy_duration, switch, word
+from distlab._real.product import Product, Setting, Values, count, note_idle, proxy_duration, switch, word
 from distlab._real.products.proxies import MOSTLY_IDLE, OMISSIONS, error_status
 
 RING_POINTS = 16  # points on the hash ring for each unit of weight
@@ -77,9 +77,9 @@ def _derive_balancer(values: Values) -> dict[str, Any]:
     if factor and (factor <= 100 or name not in HASHES):
         raise ValueError(f"hash-balance-factor must be 0, or above 100 with a balance by hash, not {factor}")
     if values["hash-type"] == "consistent" and name not in HASHES:
-        warn("preset haproxy: hash-type has no effect without a balance by hash")
+        note_idle("hash-type", "without a balance by hash")
     if values["weight"] != 1 and name not in ("random", *HASHES):
-        warn(f"preset haproxy: weight has no effect with balance {name}, because all servers have the same")
+        note_idle("weight", f"with balance {name}, because all servers have the same")
     if name == "random":
         drawn = {"balancer_choices": draws, "balancer_draw": "haproxy_ring", "balancer_points": points}
         return {"balancer": "least_request"} | drawn
@@ -98,7 +98,7 @@ def _check_timeout(values: Values) -> float:
     connect_timeout = min(inter, values["timeout connect"] or inter)
     if not values["option httpchk"]:
         if values["check"]:
-            warn("preset haproxy: the length of timeout check has no effect without option httpchk")
+            note_idle("timeout check", "beyond turning it on, unless option httpchk is set")
         return float(connect_timeout)
     # Before 3.3, HAProxy does not reschedule the check's timer once the connection is made. The timer stays
     # queued at the connect timeout, and fires sooner only if no other timer is ahead of it. The model takes
@@ -137,12 +137,13 @@ def _retried_failures(values: Values) -> str:
         warn(
             f"preset haproxy: retry-on {' '.join(statuses)} has no effect, because failing "
             "servers reply with "
-            f"{status}; change the setting status"
+            f"{status}; change the setting status",
+            code="setting",
         )
     elif not statuses and status != "500":
-        warn("preset haproxy: status has no effect, because retry-on lists none")
+        note_idle("status", "unless retry-on lists one")
     for keyword in sorted(listed.intersection(UNMODELLED_FAILURES)):
-        warn(f"preset haproxy: retry-on {keyword} has no effect, because the model has no such failure")
+        warn(f"preset haproxy: retry-on {keyword} has no effect, because the model has no such failure", code="left_out")
     failures = [failure for keyword, failure in (FAILURES | {status: "error"}).items() if keyword in listed]
     return "|".join(sorted(failures)) or "none"
 
@@ -162,14 +163,14 @@ def _redispatch_period(values: Values) -> int | None:
     if values["balance"] and values["balance"][0] in HASHES:
         return int(interval if interval > 0 else retries + 1 + interval)
     if abs(interval) > 1:
-        warn("preset haproxy: the interval of option redispatch has no effect without a balance by hash")
+        note_idle("option redispatch", "beyond 1 or -1 without a balance by hash")
     return 1
 
 
 def _derive_retries(values: Values) -> dict[str, Any]:
     period = _redispatch_period(values)
     if values["option redispatch"] and not values["retries"]:
-        warn("preset haproxy: option redispatch has no effect with retries 0")
+        note_idle("option redispatch", "with retries 0")
     return {
         "max_attempts": 1 + values["retries"],
         "retry_on": _retried_failures(values),
@@ -183,7 +184,8 @@ def _derive_backend(values: Values) -> dict[str, Any]:
     if (values["timeout connect"] or 0) >= TURN_AROUND and not values["timeout check"]:
         warn(
             "preset haproxy: a timeout connect of 1 s or more has no effect in the model without "
-            "timeout check"
+            "timeout check",
+            code="left_out",
         )
     timeout = {"timeout": values["timeout server"] or None}
     return _derive_balancer(values) | _derive_health_checks(values) | _derive_retries(values) | timeout

@@ -4,9 +4,18 @@ from __future__ import annotations
 
 from typing import Any
 
-from distlab._base.checks import warn
 from distlab._real.omissions import Omission, given
-from distlab._real.product import Product, Reader, Setting, Values, count, go_duration, switch, word
+from distlab._real.product import (
+    Product,
+    Reader,
+    Setting,
+    Values,
+    count,
+    go_duration,
+    note_idle,
+    switch,
+    word,
+)
 
 LAN = {
     "ProbeInterval": "1s",
@@ -85,7 +94,7 @@ PROFILE_SETTINGS = (
 
 def _derive_cluster(values: Values) -> dict[str, Any]:
     if not values["serf"] and values["ReconnectInterval"] != go_duration(RECONNECT_INTERVAL):
-        warn("preset memberlist: ReconnectInterval has no effect without serf")
+        note_idle("ReconnectInterval", "without serf")
 
     parameters: dict[str, Any] = {}
     for setting in PROFILE_SETTINGS:

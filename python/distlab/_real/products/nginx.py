@@ -7,7 +7,17 @@ from typing import Any
 
 from distlab._base.checks import short, warn
 from distlab._real.omissions import NOTABLE, Omission, chosen, given, result
-from distlab._real.product import Product, Reader, Setting, Values, count, go_duration, switch, word
+from distlab._real.product import (
+    Product,
+    Reader,
+    Setting,
+    Values,
+    count,
+    go_duration,
+    note_idle,
+    switch,
+    word,
+)
 from distlab._real.products.proxies import MOSTLY_IDLE, OMISSIONS, error_status
 
 ATTEMPTS_MAX = 10_000  # the model's limit on attempts, and also on servers
@@ -43,7 +53,7 @@ def _derive_upstream(values: Values) -> dict[str, Any]:
     if values["fail_timeout"] % 1:
         raise ValueError(f"fail_timeout must be whole seconds, not {values['fail_timeout']:g} s")
     if not values["max_fails"] and values["fail_timeout"] not in (0, 10):
-        warn("preset nginx: fail_timeout has no effect with max_fails=0")
+        note_idle("fail_timeout", "with max_fails=0")
     # nginx compares times in whole seconds, so an ejected server returns at the start of a second.
     passive_checks = {
         "outlier_detection": "consecutive",
@@ -74,15 +84,16 @@ def _derive_retries(values: Values) -> dict[str, Any]:
     elif statuses:
         warn(
             f"preset nginx: {' '.join(statuses)} has no effect, because failing servers reply with {status}; "
-            "change the setting status"
+            "change the setting status",
+            code="setting",
         )
     elif status != 500:
-        warn("preset nginx: status has no effect, because proxy_next_upstream lists none")
+        note_idle("status", "unless proxy_next_upstream lists one")
     for condition in conditions:
         if condition in UNMODELLED_CONDITIONS:
-            warn(f"preset nginx: {condition} has no effect, because {UNMODELLED_CONDITIONS[condition]}")
+            warn(f"preset nginx: {condition} has no effect, because {UNMODELLED_CONDITIONS[condition]}", code="left_out")
     if tries and not conditions:
-        warn("preset nginx: proxy_next_upstream_tries has no effect with proxy_next_upstream off")
+        note_idle("proxy_next_upstream_tries", "with proxy_next_upstream off")
     return {
         "max_attempts": (tries or ATTEMPTS_MAX) if conditions else 1,
         "retry_on": "|".join(sorted(failures)) or "none",

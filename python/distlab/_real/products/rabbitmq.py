@@ -9,9 +9,9 @@ from __future__ import annotations
 import re
 from typing import Any
 
-from distlab._base.checks import short, warn
+from distlab._base.checks import short
 from distlab._real.omissions import Omission, chosen, fault, given, result, setting
-from distlab._real.product import Product, Setting, Values, count, duration, switch, word
+from distlab._real.product import Product, Setting, Values, count, duration, note_idle, switch, word
 
 DELIVERY_LIMIT = 20  # the default of a quorum queue
 QUORUM_PREFETCH = 2000  # the prefetch that a quorum queue uses if none is set
@@ -79,7 +79,7 @@ def _queue_capacity(values: Values, prefetch: int | None, quorum: bool) -> int |
     length: int | None = values["x-max-length"]
     if length is None:
         if values["x-overflow"] != "drop-head":
-            warn("preset rabbitmq: x-overflow has no effect without x-max-length")
+            note_idle("x-overflow", "without x-max-length")
         return None
     if values["x-overflow"] != "reject-publish":
         raise ValueError(
@@ -104,7 +104,7 @@ def _derive_queue(values: Values) -> dict[str, Any]:
     default_prefetch = QUORUM_PREFETCH if quorum else None
     prefetch = None if values["auto_ack"] else values["prefetch_count"] or default_prefetch
     if values["auto_ack"] and values["prefetch_count"]:
-        warn("preset rabbitmq: prefetch_count has no effect with auto_ack")
+        note_idle("prefetch_count", "with auto_ack")
     failures_are_uncounted = values["requeue"] == "basic.nack" and values["version"] >= 3
     return {
         "dispatch": "push",

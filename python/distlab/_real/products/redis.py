@@ -7,7 +7,7 @@ from typing import Any
 
 from distlab._base.checks import short, warn
 from distlab._real.omissions import NOTABLE, Omission, chosen, fault, given, result
-from distlab._real.product import Product, Setting, Values, count, duration, switch, word
+from distlab._real.product import Product, Setting, Values, count, duration, note_idle, switch, word
 
 POLICIES = {
     "noeviction": "noeviction",
@@ -44,7 +44,7 @@ def _derive_cache(values: Values) -> dict[str, Any]:
         raise ValueError("EX must be above 0; leave it out for keys that do not expire")
     evicts = values["EX"] is not None or not policy.startswith("volatile")
     if not evicts:
-        warn(f"preset redis: {policy} evicts only keys that expire, so without EX it acts as noeviction")
+        warn(f"preset redis: {policy} evicts only keys that expire, so without EX it acts as noeviction", code="setting")
     return {
         "policy": POLICIES[policy] if evicts else "noeviction",
         "memory": values["maxmemory"] or None,
@@ -143,13 +143,14 @@ def _derive_lock(values: Values) -> dict[str, Any]:
     if values["PX"] < 0.001:
         raise ValueError("PX must be at least 1 ms")
     if not values["appendonly"] and values["appendfsync"] != "everysec":
-        warn("preset redis_lock: appendfsync has no effect: it applies only if appendonly is yes")
+        note_idle("appendfsync", "unless appendonly is yes")
     if values["appendonly"] and values["appendfsync"] == "no":
-        warn("preset redis_lock: appendonly has no effect in the model if appendfsync is no")
+        warn("preset redis_lock: appendonly has no effect in the model if appendfsync is no", code="left_out")
     if values["appendonly"] and values["appendfsync"] == "everysec":
         warn(
             "preset redis_lock: the model keeps a lock, as Redis does when its process dies. Unless "
-            "appendfsync is always, a loss of power can forget it: try recovery='empty' too"
+            "appendfsync is always, a loss of power can forget it: try recovery='empty' too",
+            code="left_out",
         )
     durable = values["appendonly"] and values["appendfsync"] != "no"
     return {

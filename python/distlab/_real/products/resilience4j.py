@@ -6,9 +6,19 @@ from __future__ import annotations
 import re
 from typing import Any
 
-from distlab._base.checks import warn
 from distlab._real.omissions import Omission, chosen, given, result
-from distlab._real.product import Product, Reader, Setting, Values, count, duration, number, switch, word
+from distlab._real.product import (
+    Product,
+    Reader,
+    Setting,
+    Values,
+    count,
+    duration,
+    note_idle,
+    number,
+    switch,
+    word,
+)
 
 LONGEST = 1e6  # s; the model's limit on a back-off
 WAIT = "500ms"
@@ -77,7 +87,7 @@ def _derive_retry(values: Values) -> dict[str, Any]:
     changed = {"enableRandomizedWait": spread, "enableExponentialBackoff": is_exponential}
     changed["waitDuration"] = wait not in (0, _read_duration(WAIT))
     for name in (name for name in changed if changed[name] and (attempts == 1 or wait == 0)):
-        warn(f"preset resilience4j: {name} has no effect without a retry that waits")
+        note_idle(name, "without a retry that waits")
     if attempts > 1 and wait == 0:
         parameters["backoff"] = None
     elif attempts > 1:
@@ -92,7 +102,7 @@ def _derive_retry(values: Values) -> dict[str, Any]:
 def _derive(values: Values) -> dict[str, Any]:
     for name, default in ((setting.name, setting.default) for setting in SETTINGS if setting.name in NEEDS):
         if values[name] != default and not values[NEEDS[name]]:
-            warn(f"preset resilience4j: {name} has no effect without {NEEDS[name]}")
+            note_idle(name, f"without {NEEDS[name]}")
     limit = values["maxConcurrentCalls"]
     bulkhead = {} if limit is None else {"bulkhead": "fixed", "bulkhead_limit": limit}
     return _derive_breaker(values) | _derive_retry(values) | {"timeout": values["timeoutDuration"]} | bulkhead

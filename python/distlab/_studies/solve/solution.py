@@ -32,7 +32,7 @@ from distlab._studies.solve.line import Line
 from distlab._studies.solve.stochastic import Search
 from distlab._studies.space import cautions, policies
 from distlab._studies.space import goals as _goals
-from distlab._studies.space.factor import warn_if_share_is_whole
+from distlab._studies.space.factor import refuse_whole_share
 from distlab._studies.whatif import steady
 
 if TYPE_CHECKING:
@@ -369,7 +369,7 @@ def _bounds(model: Model, field: Field, between: tuple[Quantity, Quantity]) -> t
     """The setting and the two ends of the range to search, checked and in SI units."""
     if not isinstance(between, (tuple, list)) or len(between) != 2:
         raise TypeError(f"between must be a pair (low, high), not {short(between)}")
-    warn_if_share_is_whole(model, field, between)
+    refuse_whole_share(model, field, between)
     field = policies.with_range(field, between) if field.argument else field
     low, high = (_params.convert(model, field, end) for end in between)
     if not low < high:

@@ -17,7 +17,7 @@ import numpy as np
 from distlab import _core
 from distlab._base import units
 from distlab._base.aliases import Array
-from distlab._base.checks import is_nan, one_of, short, warn
+from distlab._base.checks import is_nan, one_of, short
 from distlab._base.descriptors import Field, accepted
 from distlab._inputs import axis_values, dotted, params
 from distlab._inputs.model import Model
@@ -125,7 +125,7 @@ def factor(model: Model, field: Field, domain: object) -> Factor:
     if domain is None:
         return _make_typical_factor(model, field)
     if isinstance(domain, tuple) and is_range:
-        warn_if_share_is_whole(model, field, domain)
+        refuse_whole_share(model, field, domain)
         return _make_range_factor(model, field, domain)
     if not params.is_axis(domain):
         raise TypeError(
@@ -135,12 +135,14 @@ def factor(model: Model, field: Field, domain: object) -> Factor:
     return _make_choice_factor(model, field, domain)
 
 
-def warn_if_share_is_whole(model: Model, field: Field, ends: Sequence[object]) -> None:
-    """Warn about the range (0, 1) of a parameter that is an integer only because its default is, as 0 is."""
+def refuse_whole_share(model: Model, field: Field, ends: Sequence[object]) -> None:
+    """Refuse the range (0, 1) of a parameter that is an integer only because its default is, as 0 is."""
     is_unit_range = [str(end) for end in ends[:2]] == ["0", "1"]
     if is_unit_range and field.type == "int" and field.name in model.parameters:
-        sentence = f"{field.name} is an integer, so only 0 and 1 are tried; for fractions write 0.0 and 1.0"
-        warn(sentence, code="input")
+        raise ValueError(
+            f"{field.name} is an integer by its default; write the range (0.0, 1.0) for fractions, or the "
+            "list [0, 1] for these two values"
+        )
 
 
 def _are_quantities(field: Field, domain: Any) -> bool:

@@ -78,8 +78,8 @@ def test_the_presets_read_the_units_of_redis():
     assert cache(maxmemory_policy="volatile-lru", EX=60)["policy"] == "sampled_lru"
     with pytest.warns(dl.DistlabWarning, match="without EX it acts as noeviction"):
         assert cache(maxmemory_policy="volatile-lru")["policy"] == "noeviction"
-    with pytest.warns(dl.DistlabWarning, match="appendfsync has no effect"):
-        assert dl.preset("redis_lock", settings={"appendfsync": "always"})["recovery"] == "empty"
+    with pytest.raises(ValueError, match="appendfsync has no effect"):
+        dl.preset("redis_lock", settings={"appendfsync": "always"})
     with pytest.warns(dl.DistlabWarning, match="appendonly has no effect"):
         unflushed = dl.preset("redis_lock", settings={"appendonly": "yes", "appendfsync": "no"})
     assert unflushed == dl.preset("redis_lock")

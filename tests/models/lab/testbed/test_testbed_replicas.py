@@ -194,8 +194,7 @@ def test_a_plot_names_the_designs_that_lack_a_column():
 
 def test_a_plot_of_a_column_that_no_design_has_says_so():
     sweep = dl.sweep(BED, model=[LEADERLESS, f"{LEADERLESS}(w=3)"], warmup=0, duration=0.1, reps=1)
-    with pytest.warns(dl.DistlabWarning, match="lag has no value at any time"):
-        sweep.plot(x="time", y="lag")
+    assert "no value at any time" in sweep.plot(x="time", y="lag").axes.texts[-1].get_text()
 
 
 @pytest.mark.parametrize("design", [{"name": "consensus.raft"}, {"preset": "etcd"}])

@@ -130,7 +130,7 @@ def test_a_setting_replaces_that_of_the_profile():
 
 
 def test_settings_that_cannot_work_are_named():
-    with pytest.warns(dl.DistlabWarning, match="ReconnectInterval has no effect without serf"):
+    with pytest.raises(ValueError, match="ReconnectInterval has no effect without serf"):
         memberlist(ReconnectInterval="5s")
     with pytest.raises(ValueError, match=r"ProbeTimeout \(3 s\) must be at most ProbeInterval \(1 s\)"):
         memberlist(profile="wan", ProbeInterval="1s")

@@ -247,15 +247,13 @@ def test_a_cluster_from_a_file_on_the_command_line(tmp_path: Path, capsys: Any) 
         "sep=;\nname;weight\na;1000\nb;2,5\nTotal:;1002,5\n",
     ],
 )
-@pytest.mark.may_warn("input: line with a total")
 def test_a_cluster_as_spreadsheets_save_it(text: str) -> None:
     assert dl.table(text).columns == {"name": ["a", "b"], "weight": ["1000", "2.5"]}
 
 
-@pytest.mark.may_warn("input: is read as data")
 def test_a_file_is_not_guessed_at() -> None:
-    kept = dl.table("name;zone;weight\n1,2;01;1\nb;1.10;1\ntotal;2;1\n").columns
-    assert (kept["name"], kept["zone"]) == (["1,2", "b", "total"], ["01", "1.10", "2"])
+    kept = dl.table("name;zone;weight\n1,2;01;1\ntotal;2;1\nb;1.10;1\n").columns
+    assert (kept["name"], kept["zone"]) == (["1,2", "total", "b"], ["01", "2", "1.10"])
     with pytest.raises(ValueError, match=r"line 3: '1,250' can be 1\.25 or 1250: write it"):
         dl.table("Title\nname;weight\na;1,250\n")
 
