@@ -22,7 +22,7 @@ def notices(call, model, **setting):
     [
         (
             RAFT,
-            {"duration": 2, "election_spread": 0, "retry_timeout": 5, "leader_crash": 0.5}
+            {"duration": 2, "election_spread": 0, "retry_timeout": 5, "leader_crash": 0.5, "cold_start": True}
             | {"faults": "kind=pause, node=0, at=0.2, lasts=0.1"},
             ["election_spread = 0", "retry_timeout = 5 s", "row 0 of faults"],
         ),

@@ -314,7 +314,9 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
                         "heartbeat_interval = %g s is not below election_timeout = %g s: no leader can stay "
                         "elected",
                         heartbeat, timeout);
-    if (p->trial.heal_time > 0 && p->raft.election_spread == 0)
+    const bool holds_elections =
+        p->cold_start || isfinite(d->leader_crash) || !dlab_trial_is_quiet(&p->trial);
+    if (p->trial.heal_time > 0 && p->raft.election_spread == 0 && holds_elections)
         dlab_warn_about(to, DLAB_WARNING_SETTING, "election_spread",
                         "election_spread = 0: votes can be split for good, so a cluster that is stuck counts "
                         "as no violation");
@@ -328,7 +330,7 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
                         "disk_capacity = %g bytes: disks that fill stay full in heal_time, so a cluster that "
                         "is stuck counts as no violation",
                         p->disks.disk_capacity);
-    if (p->clients.basic.clients != 0 && p->clients.retry_timeout >= p->trial.duration)
+    if (p->cold_start && p->clients.basic.clients != 0 && p->clients.retry_timeout >= p->trial.duration)
         dlab_warn_about(to, DLAB_WARNING_SETTING, "retry_timeout",
                         "retry_timeout = %g s is not below duration = %g s: a client that asks before the "
                         "first leader is elected waits for the rest of the run",
