@@ -26,7 +26,11 @@ def notices(call, model, **setting):
             | {"faults": "kind=pause, node=0, at=0.2, lasts=0.1"},
             ["election_spread = 0", "retry_timeout = 5 s", "row 0 of faults"],
         ),
-        (RAFT, {"duration": 0.25, "warmup": 0, "retry_timeout": 1}, ["retry_timeout = 1 s"]),
+        (
+            RAFT,
+            {"duration": 0.25, "warmup": 0, "retry_timeout": 1, "cold_start": True},
+            ["retry_timeout = 1 s"],
+        ),
         (
             "replication.multi_region",
             {"duration": 10, "clients": 1000, "client_pace": 50, "warmup": 20, "outage": 300},

@@ -62,4 +62,7 @@ def cover(figure: Figure) -> None:
             text.set_fontfamily(list(dict.fromkeys([*text.get_fontfamily(), *families])))
             if unavailable_letters:
                 advice = IN_BROWSER if browser.ACTIVE else ON_DESKTOP
-                warn(f"no installed font has the letters {unavailable_letters[:20]!r}; {advice}", code="other")
+                warn(
+                    f"no installed font has the letters {unavailable_letters[:20]!r}; {advice}",
+                    code="other",
+                )

@@ -116,7 +116,7 @@ def _find_bare_calls(codes: Iterable[CodeType], name: str) -> Iterator[Place]:
 
 
 def refuse_stored(node: Node) -> None:
-    """Raise NodeError if, at the end of a run, an attribute holds the results of calls that lacked their await."""
+    """Raise NodeError if, at the end of a run, an attribute holds calls that lacked their await."""
     mistakes = []
     for name, value in vars(node).items():
         items = value if type(value) is list and value else [value]

@@ -1,7 +1,7 @@
 """Decide which rows below a table's header are data. All table readers use this module.
 
 A row of units sets the units of the columns. Repeated headers, remarks and summary rows are skipped, and
-their line numbers are recorded for the reader's summary. A row is a summary if it has a label such as "Total" or
+their line numbers are recorded. A row is a summary if it has a label such as "Total" or
 "Average"
 
 - in a column of numbers or times, anywhere in the table;

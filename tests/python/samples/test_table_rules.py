@@ -1,4 +1,4 @@
-"""What people add to a table means the same to every reader, and a row that can mean two things is refused."""
+"""What people add to a table means the same to every reader, and an ambiguous row is refused."""
 
 import contextlib
 import pickle

@@ -83,7 +83,10 @@ def timers(values: Values) -> dict[str, float]:
 def _derive_cluster(values: Values) -> dict[str, Any]:
     limit = REQUEST_TIME + 2 * timers(values)["election_timeout"]
     if values["command-timeout"] > limit:
-        warn(f"preset etcd: a member fails a request after {limit:g} s, before command-timeout", code="setting")
+        warn(
+            f"preset etcd: a member fails a request after {limit:g} s, before command-timeout",
+            code="setting",
+        )
     return timers(values) | {
         "nodes": values["members"],
         "pre_vote": values["pre-vote"],

@@ -143,7 +143,10 @@ def _retried_failures(values: Values) -> str:
     elif not statuses and status != "500":
         note_idle("status", "unless retry-on lists one")
     for keyword in sorted(listed.intersection(UNMODELLED_FAILURES)):
-        warn(f"preset haproxy: retry-on {keyword} has no effect, because the model has no such failure", code="left_out")
+        warn(
+            f"preset haproxy: retry-on {keyword} has no effect, because the model has no such failure",
+            code="left_out",
+        )
     failures = [failure for keyword, failure in (FAILURES | {status: "error"}).items() if keyword in listed]
     return "|".join(sorted(failures)) or "none"
 

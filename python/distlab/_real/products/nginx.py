@@ -91,7 +91,10 @@ def _derive_retries(values: Values) -> dict[str, Any]:
         note_idle("status", "unless proxy_next_upstream lists one")
     for condition in conditions:
         if condition in UNMODELLED_CONDITIONS:
-            warn(f"preset nginx: {condition} has no effect, because {UNMODELLED_CONDITIONS[condition]}", code="left_out")
+            warn(
+                f"preset nginx: {condition} has no effect, because {UNMODELLED_CONDITIONS[condition]}",
+                code="left_out",
+            )
     if tries and not conditions:
         note_idle("proxy_next_upstream_tries", "with proxy_next_upstream off")
     return {

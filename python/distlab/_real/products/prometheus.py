@@ -41,7 +41,10 @@ def _derive_alerts(values: Values) -> dict[str, Any]:
     interval, whichever is longer.
     """
     if UNITS["m"] != values["evaluation_interval"] < values["scrape_interval"]:
-        warn("preset prometheus: the model checks once for each scrape, not at each evaluation_interval", code="left_out")
+        warn(
+            "preset prometheus: the model checks once for each scrape, not at each evaluation_interval",
+            code="left_out",
+        )
     return {
         "interval": max(values["evaluation_interval"], values["scrape_interval"]),
         "for_duration": values["for"],

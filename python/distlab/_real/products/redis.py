@@ -44,7 +44,10 @@ def _derive_cache(values: Values) -> dict[str, Any]:
         raise ValueError("EX must be above 0; leave it out for keys that do not expire")
     evicts = values["EX"] is not None or not policy.startswith("volatile")
     if not evicts:
-        warn(f"preset redis: {policy} evicts only keys that expire, so without EX it acts as noeviction", code="setting")
+        warn(
+            f"preset redis: {policy} evicts only keys that expire, so without EX it acts as noeviction",
+            code="setting",
+        )
     return {
         "policy": POLICIES[policy] if evicts else "noeviction",
         "memory": values["maxmemory"] or None,

@@ -98,7 +98,7 @@ def test_the_preset_refuses_the_timers_that_etcd_refuses(settings: dict[str, obj
 
 def test_a_retry_timeout_that_outlasts_the_run_warns():
     with pytest.warns(dl.DistlabWarning, match="retry_timeout = 5 s is not below duration = 2 s"):
-        dl.run("consensus.raft", retry_timeout="5s", duration=2)
+        dl.run("consensus.raft", retry_timeout="5s", duration=2, cold_start=True)
 
 
 def test_a_follower_of_etcd_asks_for_one_read_index_at_a_time() -> None:
