@@ -22,11 +22,15 @@ def notices(call, model, **setting):
     [
         (
             RAFT,
-            {"duration": 2, "election_spread": 0, "retry_timeout": 5, "leader_crash": 0.5}
+            {"duration": 2, "election_spread": 0, "retry_timeout": 5, "leader_crash": 0.5, "cold_start": True}
             | {"faults": "kind=pause, node=0, at=0.2, lasts=0.1"},
             ["election_spread = 0", "retry_timeout = 5 s", "row 0 of faults"],
         ),
-        (RAFT, {"duration": 0.25, "warmup": 0, "retry_timeout": 1}, ["retry_timeout = 1 s"]),
+        (
+            RAFT,
+            {"duration": 0.25, "warmup": 0, "retry_timeout": 1, "cold_start": True},
+            ["retry_timeout = 1 s"],
+        ),
         (
             "replication.multi_region",
             {"duration": 10, "clients": 1000, "client_pace": 50, "warmup": 20, "outage": 300},

@@ -64,5 +64,5 @@ def cover(figure: Figure) -> None:
                 advice = IN_BROWSER if browser.ACTIVE else ON_DESKTOP
                 warn(
                     f"no installed font has the letters {unavailable_letters[:20]!r}; {advice}",
-                    code="display",
+                    code="other",
                 )
