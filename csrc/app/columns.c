@@ -118,9 +118,11 @@ static dlab_interval mean(const dlab_column *c, const dlab_repetitions *r, dlab_
         any |= one.num != 0;
         gaps |= one.den == 0;
     }
-    /* A run with a hit is taken to have no more of them than it has of anything else. */
+    /* A run with a hit is taken to have no more of them than it has of anything else. Under random faults
+     * that also holds for a count that is not 0: calm runs do not show how much a fault adds. */
     const bool counts = f->unit == NULL || (f->type == DLAB_RATIO && strcmp(f->unit, "1/s") == 0);
-    if (!any && counts && isinf(range.max) && range.variation != DLAB_CANNOT_VARY)
+    const bool can_be_hit = !any || (f->type == DLAB_INT && range.variation == DLAB_RANDOM_FAULTS);
+    if (can_be_hit && counts && isinf(range.max) && range.variation != DLAB_CANNOT_VARY)
         range.hit = most_counted(r) / weight;
     return dlab_estimate_mean(num, by_parts || gaps ? den : NULL, r->n, &range, &m->level, m->values.rows);
 }

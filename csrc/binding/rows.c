@@ -462,7 +462,7 @@ PyMethodDef dlab_py_rows_methods[] = {
                 "None if the model measures none of these columns in pieces.") },
     { "tails", dlab_py_tails, METH_VARARGS,
       PyDoc_STR("tails(model, params, pool, metrics, confidence, /)\n--\n\n"
-                "(rows, 4) dlab_tail of each row of parameters with its runs, for `merge`.") },
+                "(rows, 5) dlab_tail of each row of parameters with its runs, for `merge`.") },
     { "steps", core_steps, METH_VARARGS,
       PyDoc_STR("steps(model, params, pool=(), /)\n--\n\n"
                 "About how many steps each row takes; NaN where the model does not say.") },

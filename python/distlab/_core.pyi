@@ -195,7 +195,7 @@ def pieces(
 def tails(
     model: str, params: NDArray[Any], pool: Pool, metrics: NDArray[Any], confidence: float, /
 ) -> NDArray[np.float64]:
-    """(rows, 4) dlab_tail of each row of parameters with its runs, for `merge`."""
+    """(rows, 5) dlab_tail of each row of parameters with its runs, for `merge`."""
 
 def unsettled(trends: NDArray[np.uint64], names: dict[int, str], /) -> list[tuple[int, str, int, str, float]]:
     """(point, histogram, direction of its drift or 0, sentence, size) for each unsettled one."""

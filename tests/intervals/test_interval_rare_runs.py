@@ -13,8 +13,9 @@ CALL = {"threads": 1, "progress": False}
 @pytest.mark.parametrize(
     "model, plan, columns",
     [
-        # Most runs agree. The others are off by that value at most, because a crashed leader stays down.
+        # Most runs agree. The others are off by that value, or by twice as much if the leader returns.
         ("consensus.leader_election", "kind=crash, target=random, rate=0.005", ["churn", "downtime_p99"]),
+        ("consensus.leader_election", None, ["churn", "downtime_p99"]),
         ("transactions.saga", None, ["latency_p999"]),  # a few runs make the tail
         ("replication.leaderless_quorum_kv", None, ["read_latency_p999"]),  # the tail lies in one bucket
     ],

@@ -67,6 +67,30 @@ def test_the_factor_on_the_mean_is_that_of_chernoffs_bound():
     assert merged.tails(sweep, 0.95)[0, 0] == pytest.approx(squares.mean() / least_mean, rel=0.01)
 
 
+def test_the_factor_for_a_quantile_is_that_of_the_tilted_draws():
+    """The unlucky sample lacks more of its own standard deviations than one of exponential draws does."""
+
+    def shortfall(distribution):
+        values = np.geomspace(1e-4, 1e5, 4000)
+        chances = distribution.pdf(values) * values
+        chances /= chances.sum()
+
+        def tilt(log_theta):
+            weights = chances * np.exp(-math.exp(log_theta) * values)
+            return weights / weights.sum()
+
+        def excess(log_theta):
+            return stats.entropy(tilt(log_theta), chances + 1e-300) + math.log(0.05) / 18_000
+
+        unlucky = tilt(optimize.brentq(excess, -12, 0))
+        mean = unlucky @ values
+        return (chances @ values - mean) / math.sqrt(unlucky @ (values - mean) ** 2)
+
+    factor = shortfall(stats.lognorm(math.sqrt(math.log(1 + 8)))) / shortfall(stats.expon())
+    sweep = dl.sweep(STATION, **HEAVY, **CALL)
+    assert factor > 1.05 and merged.tails(sweep, 0.95)[0, 2] == pytest.approx(factor, rel=0.01)
+
+
 @pytest.mark.parametrize(
     "settings",
     [
@@ -84,7 +108,7 @@ def test_a_light_tail_or_a_long_gap_needs_no_allowance(settings):
     assert 0.999 < allowance(sweep, "latency_mean") < 1.1
 
 
-def test_only_means_of_times_and_backlogs_get_it():
+def test_only_times_and_backlogs_get_it():
     """A sweep that has met a large value needs none, because its own margin is wide."""
     sweeps = [dl.sweep(STATION, seed=seed, **HEAVY, **CALL) for seed in range(5)]
     for column in ("wait", "queue_length_mean"):

@@ -1,4 +1,4 @@
-"""How often the interval of a mean holds the truth where most sweeps miss the values that decide it.
+"""How often the interval of a time holds the truth where most sweeps miss the values that decide it.
 
 The truth is the formula of Pollaczek and Khinchine, or else the value in far more runs with another seed.
 """
@@ -49,6 +49,10 @@ def bimodal(slow: float, share: float, load: float, **settings: object) -> Case:
     return queue(f"bimodal(fast=10ms, slow={slow}, p={share})", mean, scv, load, **settings)
 
 
+def quantile(case: Case, column: str) -> Case:
+    return case._replace(column=column, truth=None)
+
+
 def commit(**changes: object) -> Case:
     return Case(COMMIT, "completion_time_mean", RARE_LOSS | changes)
 
@@ -60,6 +64,7 @@ CASES = {
     "one in 10 000, with a timeout of 30 s": commit(timeout=30),
     "lognormal, scv 50, 30 % load": lognormal(50, 0.3, jobs=10_000),
     "the same with 5 repetitions": lognormal(50, 0.3, jobs=10_000, reps=5),
+    "the p99 with 5000 jobs": quantile(lognormal(50, 0.3, jobs=5000), "latency_p99"),
     "lognormal, scv 8, 30 % load, 1000 jobs": lognormal(8, 0.3, jobs=1000),
     "Pareto, alpha 2.5, 50 % load": pareto(2.5, 0.5, jobs=10_000),
     "one job in 100 000 takes 5 s": bimodal(5, 1e-5, 0.5, jobs=5000),

@@ -29,7 +29,7 @@ double dlab_mean_margin(double se, double skewness, double ahead, double behind,
 /* Is the tail known from the kind and shape alone to be no heavier than an exponential one? */
 bool dlab_has_light_tail(const dlab_distribution *d);
 
-/* The allowance for a mean time that depends on this many draws from a distribution. */
+/* The allowance for a time that depends on this many draws from a distribution. */
 dlab_tail dlab_tail_of_draws(const dlab_distribution *d, const dlab_pool *pool, double draws,
                              double confidence);
 

@@ -27,14 +27,15 @@ double dlab_skewed_factor(const dlab_level *level, double skewness)
 }
 
 /* Widen an interval for a kind of run that none of these has been. At most about 3 in `runs` are of that kind
- * (the "rule of three"). Without an end of the range, such a run is taken to be off by the value at most. */
-static dlab_interval allow_for_others(dlab_interval v, double runs, const dlab_quantity_range *range,
-                                      double confidence)
+ * (the "rule of three"). Without an end of the range, such a run is taken to be off by the value at most,
+ * or to rise by `hit` if that is more. */
+static dlab_interval allow_for_others(dlab_interval v, double runs, double hit,
+                                      const dlab_quantity_range *range, double confidence)
 {
     const double share = dlab_zero_bound(runs, confidence);
-    const double step = v.mean != 0 ? fabs(v.mean) : range->hit > 0 ? range->hit : INFINITY;
+    const double step = v.mean != 0 ? fabs(v.mean) : hit > 0 ? hit : INFINITY;
     v.low -= share * (isfinite(range->min) ? v.low - range->min : step);
-    v.high += share * (isfinite(range->max) ? range->max - v.high : step);
+    v.high += share * (isfinite(range->max) ? range->max - v.high : fmax(step, hit));
     return v;
 }
 
@@ -212,7 +213,8 @@ dlab_interval dlab_estimate_mean(const double *num, const double *den, size_t n,
     if (v.se <= 1e-14 * fabs(v.mean)) {
         for (size_t i = 0; i < n && influence != NULL; i++) influence[i] = 0;
         v = (dlab_interval){ v.mean, v.mean, v.mean, 0, v.n };
-        if (dlab_may_differ(v.mean, range)) v = allow_for_others(v, runs, range, level->confidence);
+        if (dlab_may_differ(v.mean, range))
+            v = allow_for_others(v, runs, range->hit, range, level->confidence);
         if (has_pieces(range) && v.low < v.high)
             v = bound_by_pieces(v, runs * range->pieces, level->confidence);
         if (runs < 2 && range->variation != DLAB_CANNOT_VARY)
@@ -229,6 +231,6 @@ dlab_interval dlab_estimate_mean(const double *num, const double *den, size_t n,
     if (has_pieces(range)) v = allow_for_clusters(v, num, den, n, range->pieces, level->confidence);
     if (dlab_misses_an_upset(range) ||
         (range->variation == DLAB_RANDOM_FAULTS && dlab_nearly_all_agree(num, den, n, range)))
-        v = allow_for_others(v, runs, range, level->confidence);
+        v = allow_for_others(v, runs, 0, range, level->confidence);
     return dlab_interval_cut(v, range->min, range->max);
 }

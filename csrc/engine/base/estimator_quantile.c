@@ -4,7 +4,7 @@
  * the share of values beyond the quantile (Woodruff, JASA 47, 1952), and the variance of that share tells how
  * many independent values the runs are worth (Korn and Graubard, Survey Methodology 24, 1998). The limits are
  * the order statistics that enclose the quantile of so many values. With too few of them on one side, that
- * side has no limit. */
+ * side has no limit. That share is a mean, so a known heavy tail widens its margin as it does any mean's. */
 #include "engine/base/estimator.h"
 
 /* The share of the values above x, and how its estimate from these runs scatters. */
@@ -65,8 +65,9 @@ static bool nearly_all_alike(const dlab_merged_runs *m, const dlab_quantity_rang
 
 /* Far from the quantile, the values can come from fewer runs than near it. So move a limit on until the runs
  * also show that less than the share `expected` lies beyond the limit itself (Francisco and Fuller, Annals of
- * Statistics 19, 1991). `beyond` and the result are the share that does; `side` is 1 for the upper limit. */
-static double confirmed(const dlab_merged_runs *m, double beyond, double expected, double side,
+ * Statistics 19, 1991). `beyond` and the result are the share that does; `side` is 1 for the upper limit.
+ * The error of the share is taken to be `factor` times what the runs show. */
+static double confirmed(const dlab_merged_runs *m, double beyond, double expected, double side, double factor,
                         const dlab_level *level, double *scratch)
 {
     enum { STEPS = 6 };
@@ -76,7 +77,7 @@ static double confirmed(const dlab_merged_runs *m, double beyond, double expecte
         const tail t = tail_above(m, side > 0 ? x : ceil(x) - 1, scratch);
         const double share = side > 0 ? t.share : 1 - t.share, se = sqrt(t.variance);
         if (!(t.variance > 1e-30)) break;
-        const double most = share + se * dlab_skewed_factor(level, side * t.cubes / (se * se * se));
+        const double most = share + factor * se * dlab_skewed_factor(level, side * t.cubes / (se * se * se));
         if (most <= expected * 1.001) break;
         beyond = fmin(beyond, share) * expected / most;
     }
@@ -130,11 +131,16 @@ dlab_interval dlab_estimate_quantile(const dlab_merged_runs *m, double q, const 
     const double unseen = dlab_misses_an_upset(range) ? others : 0;
     double worse = unseen;
     for (size_t i = 0; i < m->n && faults && !one_value_each; i++) worse = fmax(worse, others * influence[i]);
-    const double below = confirmed(m, least_beyond(size, q, z), q, -1, level, influence);
-    const double above = confirmed(m, least_beyond(size, 1 - q, z), 1 - q, 1, level, influence);
+    const double below = confirmed(m, least_beyond(size, q, z), q, -1, 1, level, influence);
+    double above = confirmed(m, least_beyond(size, 1 - q, z), 1 - q, 1, 1, level, influence);
     const double low = dlab_histogram_quantile(m->all, m->all_cells, fmax(below, 0));
     const double high = dlab_histogram_quantile(m->all, m->all_cells, fmin(1 - above, 1));
     v.se = m->scale * (high - low) / (2 * t);
+    const double factor = range->tail.share_factor;
+    if (factor > 1) {
+        const double least = least_beyond(size / (factor * factor), 1 - q, z);
+        above = fmin(above, confirmed(m, least, 1 - q, 1, factor, level, influence));
+    }
     v.low = below > unseen ? fmin(limit_at(m, below - unseen, -1), v.mean) : -INFINITY;
     v.high = above > worse ? fmax(limit_at(m, 1 - above + worse + 0.5 / total, 1), v.mean) : INFINITY;
 
@@ -142,7 +148,7 @@ dlab_interval dlab_estimate_quantile(const dlab_merged_runs *m, double q, const 
     (void)tail_above(m, beyond.variance > 1e-30 ? x : ceil(x) - 1, influence);
     double squares = 0;
     for (size_t i = 0; i < m->n; i++) squares += influence[i] * influence[i];
-    const double factor = squares > 1e-30 ? v.se * sqrt((double)m->n * ((double)m->n - 1) / squares) : 0;
-    for (size_t i = 0; i < m->n; i++) influence[i] *= factor;
+    const double scale = squares > 1e-30 ? v.se * sqrt((double)m->n * ((double)m->n - 1) / squares) : 0;
+    for (size_t i = 0; i < m->n; i++) influence[i] *= scale;
     return dlab_interval_cut(v, range->min, range->max);
 }

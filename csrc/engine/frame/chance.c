@@ -154,6 +154,7 @@ static void add_distribution(tail_search *search, const dlab_field *f, const cha
     const dlab_tail own = dlab_tail_of_draws(d, pool, search->counts.values, search->confidence);
     search->tail.mean_factor = fmax(search->tail.mean_factor, own.mean_factor);
     search->tail.error_factor = fmax(search->tail.error_factor, own.error_factor);
+    search->tail.share_factor = fmax(search->tail.share_factor, own.share_factor);
 }
 
 /* A mishap that happens in every run, to whichever message, is part of the scatter that the runs show. */
@@ -190,7 +191,9 @@ dlab_tail dlab_tail_of_point(const dlab_model *model, const void *params, const 
 dlab_tail dlab_tail_of_column(dlab_tail of_point, const dlab_field *f, const dlab_column *column)
 {
     const bool is_mean = (column->part == DLAB_WHOLE || column->part == DLAB_MEAN) && !f->extreme;
-    if (!is_mean || (of_point.mean_factor == 0 && of_point.delay == 0)) return (dlab_tail){ 0 };
+    if (of_point.mean_factor == 0 && of_point.share_factor == 0 && of_point.delay == 0) return of_point;
+    if (column->part == DLAB_QUANTILE) of_point = (dlab_tail){ .share_factor = of_point.share_factor };
+    else if (!is_mean) return (dlab_tail){ 0 };
     if (f->unit != NULL && strcmp(f->unit, "s") == 0) return of_point;
     of_point.delay = 0;
     return ends_in(f->name, backlogs) ? of_point : (dlab_tail){ 0 };

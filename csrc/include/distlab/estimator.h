@@ -29,10 +29,11 @@ typedef enum dlab_variation {
     DLAB_RANDOM_FAULTS /* it varies, and a rare run can meet worse faults than all of these */
 } dlab_variation;
 
-/* How far rare, large values that the runs have missed can raise a mean. All zero: not at all. */
+/* How far rare, large values that the runs have missed can raise an estimate. All zero: not at all. */
 typedef struct dlab_tail {
     double mean_factor;  /* the truth is at most this multiple of the estimate; infinite: no bound is known */
     double error_factor; /* nor is it further above than this multiple of the usual margin */
+    double share_factor; /* the same multiple for the share of the values beyond a quantile */
     double mishap;       /* each value is delayed with at least this probability, as by a lost message */
     double delay;        /* by about this time at most */
 } dlab_tail;
@@ -42,11 +43,11 @@ typedef struct dlab_quantity_range {
     double min, max; /* can be infinite */
     dlab_variation variation;
     bool outcome; /* it is 0 or 1 in each run */
-    double hit;   /* without a finite max: the most that it can be in a run that is not 0; 0: not known */
+    double hit;   /* without a finite max: the most that it can be in a run that differs; 0: not known */
     /* Of a share in 0..1: a run consists of at least this many independent pieces of equal size. Up to 1: a
      * hit may affect a whole run. It is ignored with random faults and with upsets. */
     double pieces;
-    dlab_tail tail; /* of a mean */
+    dlab_tail tail; /* of a time */
     bool is_mean;   /* in a comparison: both sides come from dlab_estimate_mean, and may share a tail */
 } dlab_quantity_range;
 

@@ -102,6 +102,8 @@ int dlab_campaign_group_estimate(dlab_campaign_group *g, double q, dlab_level *l
     range.tail = dlab_tail_of_column(tail, &named, &g->metric->column);
     if (range.variation != DLAB_CANNOT_VARY)
         range.variation = dlab_metric_variation(s->model, metric, s->ready.row, &s->ready.pool, facts);
+    const bool is_count = named.type == DLAB_INT && named.unit == NULL;
+    if (is_count && range.variation == DLAB_RANDOM_FAULTS) range.hit = g->counts.things / g->counts.runs;
     if (dlab_rows_reserve(&g->influence, n, g->arena.memory, err)) return err->code;
     *out = (dlab_side){ { NAN, NAN, NAN, NAN, 0 }, g->influence.rows, 0 };
     if (isnan(g->largest)) return DLAB_OK;
