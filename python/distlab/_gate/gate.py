@@ -469,12 +469,29 @@ def _outlasts_drift(
     )
 
 
-def _check_bound(
+def _check_case(
     case: Case, runs: rule.Runs, swept: Mapping[str, Sweep]
 ) -> tuple[tuple[float, float, float], str, rule.Reason]:
     """Return (value, low, high), the verdict and its reason.
 
-    If the bound concerns only the runs that were made, low and high equal the value.
+    If the runs of a standard line agree but are too few to decide, the verdict is about these runs. The
+    interval is still the bound that they support.
+    """
+    interval, verdict, reason = _check_bound(case, runs, swept)
+    if case.standard and verdict == "undecided" and np.ptp(runs.values) == 0:
+        _, of_runs, _ = _check_bound(case, runs, swept, as_observed=True)
+        if of_runs != "undecided":
+            return interval, of_runs, rule.Reason(f"all {len(runs.values)} runs agree", len(runs.values))
+    return interval, verdict, reason
+
+
+def _check_bound(
+    case: Case, runs: rule.Runs, swept: Mapping[str, Sweep], *, as_observed: bool = False
+) -> tuple[tuple[float, float, float], str, rule.Reason]:
+    """Return (value, low, high), the verdict and its reason.
+
+    If the bound concerns only the runs that were made, low and high equal the value. With `as_observed`, the
+    runs with the fault count without their interval.
     """
     condition, (subject, fault, name) = case.asked, case.experiment
     if rule.is_about_runs(condition, runs.column, runs.within, runs.values):
@@ -484,9 +501,7 @@ def _check_bound(
         )
     treated = swept[appended(subject, fault)]
     side = intervals.Side.of(merged.sides(treated, name, runs.confidence))
-    # Every run has the fault, so if all runs of a standard line agree, their value is taken as exact.
-    all_runs_equal = case.standard and bool(np.ptp(runs.values) == 0)
-    if all_runs_equal:
+    if as_observed:
         side = side._replace(interval=(side.value, side.value, side.value))
     interval = side.interval
     if condition.what != "value":
@@ -510,8 +525,6 @@ def _check_bound(
     value = interval[0]
     if treated.model.exact:
         return (value, value, value), assertion.position(condition, (value, value, value)), rule.Reason()
-    if all_runs_equal and condition.what == "value" and verdict == "holds":
-        reason = reason._replace(runs=len(runs.values))
     return (value, value, value) if reason.runs else interval, verdict, reason
 
 
@@ -528,7 +541,7 @@ def _build_evidence(
     runs = rule.Runs(
         column, model._range(condition.column), values, controls, level, seconds, reps_max=REPS_MAX
     )
-    interval, answer, explanation = _check_bound(case, runs, swept)
+    interval, answer, explanation = _check_case(case, runs, swept)
     verdict, reason = VERDICTS[answer], ""
     sign = 1 if condition.sign in ("<", "<=") else -1
     with np.errstate(divide="ignore", invalid="ignore"):

@@ -98,8 +98,10 @@ def test_a_standard_line_accepts_a_slight_drift_far_from_its_limit(queue, verdic
 def test_a_standard_line_says_how_many_runs_agree():
     system = dl.setup(GRAPH, arrival_rate=20, max_attempts=5, timeout=None)
     gate = dl.readiness_gate(system, only=["transient_errors"], threads=1)
-    assert gate.verdict == "pass" and "100 % in 10 runs" in gate.summary()
+    assert gate.verdict == "pass" and "all 10 runs agree" in gate.summary()
     assert gate.reasons["base", "transient_errors"].runs == 10
+    evidence = gate.result("transient_errors").worst
+    assert (evidence.low, evidence.high) == pytest.approx((0.05 ** (1 / 10), 1))
 
 
 def test_a_stored_gate_with_a_list_of_longer_runs_loads(tmp_path):
