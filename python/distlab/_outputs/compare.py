@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from distlab._base import codes, grid, intervals
+from distlab._base import codes, grid, intervals, units
 from distlab._base.checks import boolean, real, short, unknown
 from distlab._base.descriptors import Field
 from distlab._base.notices import Notice
@@ -410,7 +410,8 @@ class Comparison(Stored, Explainable):
 
     def __repr__(self):
         kind = "paired" if self.paired else "unpaired"
-        text = f"<distlab comparison of {self.model.name} over {self.over}, baseline {self.baseline}, {kind}>"
+        baseline = units.value_text(self.baseline, self.field(self.over))
+        text = f"<distlab comparison of {self.model.name} over {self.over}, baseline {baseline}, {kind}>"
         return text if len(text) <= 100 else text[:97] + "..."
 
     def __str__(self) -> str:

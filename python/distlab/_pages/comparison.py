@@ -82,7 +82,8 @@ def compare_text(comparison: Comparison, column: str | None) -> str:
         lines.append((place, text, f"x {units.number(row['ratio'], 4)}", verdict, *marks[k : k + 1]))
     kind = "paired, common random numbers" if comparison.paired else "unpaired (Welch)"
     kind = "exact" if comparison.model.exact else f"{kind}, {100 * comparison.confidence:g} %"
-    base = f'"{sides.names[0]}"' if comparison._is_of_two else f"{comparison.over}={comparison.baseline}"
+    baseline = units.value_text(comparison.baseline, comparison.field(comparison.over))
+    base = f'"{sides.names[0]}"' if comparison._is_of_two else f"{comparison.over}={baseline}"
     more = f"\n... and {len(rows) - ROWS_SHOWN} more" if len(rows) > ROWS_SHOWN else ""
     table = [f"{descriptor.name}: difference from {base} ({kind})", text_table(lines, width=WIDTH) + more]
     lead, shown_columns = (

@@ -190,6 +190,12 @@ def test_dropping_jobs_wins_no_comparison() -> None:
     assert "better, as fewer fail" in lossy.plot("latency_p99").figure.get_suptitle()
 
 
+def test_a_baseline_that_is_off_is_named_so() -> None:
+    sweep = dl.sweep("queueing.station", capacity=[None, 5], jobs=200, reps=2, threads=1)
+    comparison = sweep.compare("capacity")
+    assert "difference from capacity=off" in comparison.summary() and "baseline off" in repr(comparison)
+
+
 def test_equal_failures_leave_a_comparison_to_the_answers() -> None:
     settings = {"arrival_rate": 10, "workers": 50, "error_probability": 0.2, "jobs": 500, "reps": 5}
     compared = dl.sweep("services.graph", service=["10ms", "15ms"], **settings).compare("service")
