@@ -4,12 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include <distlab/models/services.h>
-
 #include "app/study.h"
 #include "engine/containers/rows.h"
 #include "engine/scene/recording.h"
-#include "engine/frame/ratio.h"
+#include "page_columns.h"
 
 enum { VALUES = 4 }; /* mean, low, high and closed form of a column */
 
@@ -24,7 +22,8 @@ static struct {
     const char *kept;
     const void *rows;
     dlab_warning_summary warnings;
-    char code_names[DLAB_ERROR_TEXT];
+    const char *omissions[DLAB_COLUMNS_MAX];
+    char about_point[DLAB_ERROR_TEXT];
 } page;
 
 char *page_open(size_t size)
@@ -77,16 +76,9 @@ char *page_line(char **text)
     return line;
 }
 
-/* "get COLUMN TABLE KEY [MODEL]" reads the row of an output table that begins with this key. With a model,
- * the table is `components`, and the column is one of that model. */
-typedef struct source {
-    const char *column, *table, *model;
-    int64_t key;
-} source;
-
 typedef struct request {
-    source columns[DLAB_COLUMNS_MAX];
-    int count;
+    page_sources sources;
+    bool derives_lengths;
     size_t names_length;
 } request;
 
@@ -110,8 +102,12 @@ static int read_scene(char *line)
     return DLAB_OK;
 }
 
-static int read_source(dlab_study *s, source *from, char *line)
+static int read_source(dlab_study *s, page_sources *sources, bool is_goal, char *line)
 {
+    if (sources->count == DLAB_COLUMNS_MAX)
+        return dlab_fail(&s->err, DLAB_ELIMIT, "a request has at most %d columns", DLAB_COLUMNS_MAX);
+    page_source *from = &sources->columns[sources->count++];
+    if (is_goal) from->sign = *page_word(&line);
     from->column = page_word(&line);
     from->table = page_word(&line);
     from->key = strtol(page_word(&line), NULL, 10);
@@ -141,8 +137,9 @@ static int read_line(dlab_study *s, char *line, request *r)
     else if (strcmp(what, "scene") == 0) return read_scene(line);
     else if (strcmp(what, "name") == 0) return add_name(s, r, line);
     else if (strcmp(what, "keep") == 0) return dlab_study_keep(s, page.kept = line);
-    else if (strcmp(what, "get") == 0 && r->count < DLAB_COLUMNS_MAX)
-        return read_source(s, &r->columns[r->count++], line);
+    else if (strcmp(what, "derive") == 0) r->derives_lengths = true;
+    else if (strcmp(what, "get") == 0) return read_source(s, &r->sources, false, line);
+    else if (strcmp(what, "goal") == 0) return read_source(s, &r->sources, true, line);
     else {
         const char *name = page_word(&line);
         if (strcmp(what, "set") == 0) return dlab_study_set(s, name, line);
@@ -152,113 +149,43 @@ static int read_line(dlab_study *s, char *line, request *r)
     return s->err.code;
 }
 
-/* Copy a metric of a component to `to`; false if the row holds another metric. */
-static bool copy_metric(const dlab_services_graph_components_row *row, const dlab_field *f, void *to)
-{
-    if (strcmp(row->name.text, f->name) != 0) return false;
-    const double value = dlab_ratio_value(row->value);
-    if (f->type == DLAB_HISTOGRAM) *(dlab_histogram *)to = row->values;
-    else if (f->type == DLAB_RATIO) *(dlab_ratio *)to = row->value;
-    else if (f->type == DLAB_ESTIMATE) *(dlab_estimate *)to = (dlab_estimate){ value, NAN, !isnan(value) };
-    else if (f->type == DLAB_DOUBLE) *(double *)to = value;
-    else if (f->type == DLAB_INT) *(int64_t *)to = (int64_t)value;
-    else if (f->type == DLAB_BOOL) *(bool *)to = value != 0;
-    else *(int32_t *)to = (int32_t)value;
-    return true;
-}
-
-static const dlab_interval no_value = { .mean = NAN, .low = NAN, .high = NAN };
-
-/* Whether this is the share of a verdict that this run has not decided. If no run has, a page shows no value,
- * because 0 % would read as refuted. */
-static bool is_undecided(const dlab_field *f, const void *row)
-{
-    if (!f->is_verdict || f->type != DLAB_RATIO) return false;
-    dlab_ratio share;
-    memcpy(&share, (const char *)row + f->offset, sizeof share);
-    return share.den == 0;
-}
-
-/* A column of the model, merged over the repetitions of a point. */
-static dlab_interval whole_interval(dlab_study *s, size_t point, const char *name)
-{
-    const dlab_interval merged = dlab_study_interval(s, point, name);
-    dlab_column c;
-    if (merged.mean != 0 || dlab_column_find(&s->plan->metrics, name, "", &c, NULL)) return merged;
-    for (size_t rep = 0; rep < s->reps; rep++) {
-        const char *row = (const char *)s->sweep.metrics + (point * s->reps + rep) * s->model->metrics_size;
-        if (!is_undecided(&s->plan->metrics.fields[c.field], row)) return merged;
-    }
-    return no_value;
-}
-
-/* A column of a service or a component, merged over the repetitions of a point. */
-static dlab_interval part_interval(dlab_study *s, size_t point, const source *from)
-{
-    dlab_interval out = no_value;
-    const int t = dlab_model_output(s->model, from->table, &s->err);
-    const dlab_model *inner =
-        strcmp(from->table, "components") == 0 ? dlab_model_find(from->model, &s->err) : NULL;
-    if (s->err.code != DLAB_OK) return out;
-    const dlab_table *table = &s->model->outputs[t];
-    const size_t size = inner != NULL ? inner->metrics_size : 1;
-    dlab_layout *layout = calloc(1, sizeof *layout);
-    const void **rows = calloc(s->reps, sizeof *rows);
-    char *metrics = calloc(s->reps, size);
-    dlab_column c;
-    size_t n = 0, undecided = 0;
-    if (layout == NULL || rows == NULL || metrics == NULL) {
-        (void)dlab_fail(&s->err, DLAB_ENOMEM, "no memory");
-        goto done;
-    }
-    if (dlab_layout_init(layout, inner != NULL ? inner->metrics : table->columns, &s->err) ||
-        dlab_column_find(layout, from->column, from->table, &c, &s->err))
-        goto done;
-    const dlab_field *f = &layout->fields[c.field];
-    for (size_t rep = 0; rep < s->reps; rep++) {
-        size_t count = 0;
-        const char *row = dlab_study_rows(s, from->table, point, rep, &count);
-        for (size_t k = 0; k < count; k++, row += table->row_size) {
-            if (dlab_field_number(table->columns, row) != (double)from->key) continue;
-            char *own = metrics + rep * size;
-            if (inner != NULL && !copy_metric((const void *)row, f, own + f->offset)) continue;
-            rows[n++] = inner != NULL ? own : row;
-            undecided += is_undecided(f, rows[n - 1]);
-            break;
-        }
-    }
-    const void *cells = s->sweep.outputs[t].cells.rows;
-    const dlab_repetitions all = {
-        .metrics = layout, .rows = rows, .n = n, .buckets = cells, .tail = dlab_study_tail(s, point)
-    };
-    if (n > undecided)
-        (void)dlab_column_merge_once(&c, &all, dlab_study_variation(s, point, NULL), s->confidence, &out,
-                                     &s->err);
-done:
-    free(layout);
-    free(rows);
-    free(metrics);
-    return out;
-}
-
 static int write_table(dlab_study *s, const request *r)
 {
-    const size_t points = dlab_study_size(s);
-    double *to = page.table = calloc(points * (size_t)r->count + 1, (VALUES + 1) * sizeof *to);
-    if (to == NULL) return dlab_fail(&s->err, DLAB_ENOMEM, "no memory for %zu points", points);
-    double *errors = to + points * (size_t)r->count * VALUES;
-    for (size_t i = 0; i < points && s->err.code == DLAB_OK; i++)
-        for (int c = 0; c < r->count; c++, to += VALUES) {
-            const source *from = &r->columns[c];
-            const bool whole = *from->table == '\0';
-            const dlab_interval v = whole ? whole_interval(s, i, from->column) : part_interval(s, i, from);
-            *errors++ = v.se;
-            to[0] = v.mean;
-            to[1] = v.low;
-            to[2] = v.high;
-            to[3] = whole ? dlab_study_theory(s, i, from->column) : NAN;
+    const size_t cells = dlab_study_size(s) * (size_t)r->sources.count;
+    double *to = page.table = calloc(cells + 1, (VALUES + 2) * sizeof *to);
+    if (to == NULL) return dlab_fail(&s->err, DLAB_ENOMEM, "no memory for %zu points", dlab_study_size(s));
+    double *errors = to + cells * VALUES, *left_out = errors + cells;
+    for (size_t i = 0; i < dlab_study_size(s) && s->err.code == DLAB_OK; i++)
+        for (int c = 0; c < r->sources.count; c++, to += VALUES) {
+            const page_source *from = &r->sources.columns[c];
+            const page_estimate estimate = page_estimate_column(s, i, &r->sources, c);
+            page.omissions[c] = estimate.what;
+            *errors++ = estimate.value.se;
+            *left_out++ = estimate.left_out;
+            to[0] = estimate.value.mean;
+            to[1] = estimate.value.low;
+            to[2] = estimate.value.high;
+            to[3] = *from->table == '\0' ? dlab_study_theory(s, i, from->column) : NAN;
         }
     return s->err.code;
+}
+
+const char *page_omission(size_t column)
+{
+    return column < DLAB_COLUMNS_MAX && page.omissions[column] != NULL ? page.omissions[column] : "";
+}
+
+const char *page_lengths(size_t point)
+{
+    const dlab_study_plan *plan = page.study.plan;
+    dlab_appender to = dlab_appender_of(page.about_point, sizeof page.about_point);
+    for (int k = 0; point < dlab_study_size(&page.study) && k < plan->params.count; k++) {
+        if (!plan->derived[k]) continue;
+        const double length =
+            dlab_field_number(&plan->params.fields[k], dlab_study_params(&page.study, point));
+        dlab_append(&to, "\n%s %.17g", plan->params.names[k], length);
+    }
+    return page.about_point;
 }
 
 enum { WARNINGS_MAX = 8 }; /* sentences in a remark */
@@ -273,9 +200,9 @@ static void append_warnings(dlab_study *s, dlab_appender *to)
 
 const char *page_warning_codes(size_t point)
 {
-    dlab_appender to = dlab_appender_of(page.code_names, sizeof page.code_names);
+    dlab_appender to = dlab_appender_of(page.about_point, sizeof page.about_point);
     if (point < page.warnings.codes.count) dlab_append_warning_codes(&to, page.warnings.codes.rows[point]);
-    return page.code_names;
+    return page.about_point;
 }
 
 /* Set the reply's text to a remark for the reader: the points that failed, and the warnings.
@@ -303,7 +230,7 @@ static int remark(dlab_study *s)
 int page_sweep(void)
 {
     dlab_study *s = &page.study;
-    request r = { .count = 0 };
+    request r = { .names_length = 0 };
     *s = (dlab_study){ .seed = 1,
                        .sweep = { .squeeze = true,
                                   .threads = 1,
@@ -316,7 +243,10 @@ int page_sweep(void)
         (void)dlab_fail(&s->err, DLAB_EINVAL, "a request begins with its model");
     if (s->err.code == DLAB_OK && s->model->exact) s->reps = 1;
     /* A page shows every switch. The hidden controls of a mechanism that is off keep their values. */
-    if (dlab_study_open(s) != NULL) s->plan->is_exact = true;
+    if (dlab_study_open(s) != NULL) {
+        s->plan->is_exact = true;
+        s->plan->keeps_lengths = !r.derives_lengths;
+    }
     if (s->err.code == DLAB_OK && page.scene.rows_max > 0)
         s->sweep.scene = dlab_scene_open(&page.scene, &s->err);
     if (s->err.code == DLAB_OK && dlab_study_run(s) == DLAB_OK && remark(s) == DLAB_OK &&

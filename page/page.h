@@ -13,7 +13,9 @@
  *     key 1234                        or take this key, as that of a sweep without common random numbers
  *     set duration 5s                 one value for all points: dlab_study_set
  *     add service exponential(5ms)    one more value of an axis: dlab_study_add
+ *     derive                          lengths that are not set follow from the rest, as in a plain call
  *     get latency_p99                 a column
+ *     goal <= latency_p99             a column as a goal judges it: failures that no goal bounds count
  *     keep trace                      page_rows then has the rows of this output
  *
  *     scene 0.5 1.9 40000             record a scene: begin, end (s) and rows_max; see page_scene
@@ -32,9 +34,16 @@ char *page_open(size_t size); /* space for a request of this size; NULL: no memo
 const char *page_text(void);  /* why a request failed; or a remark, or the answer */
 
 /* Number of points. page_table has four numbers for each point and column: mean, both ends of the interval,
- * and the closed form, in SI units; NaN where there is none. The standard errors of all follow. */
+ * and the closed form, in SI units; NaN where there is none. The standard errors of all follow,
+ * and then the share of the requests that each leaves out. */
 int page_sweep(void);
 const double *page_table(void);
+
+/* What that share of a column is, to complete "74 % of the"; empty if it leaves nothing out. */
+const char *page_omission(size_t column);
+
+/* The derived lengths of a point, each as a newline, a name and a value; valid until the next call. */
+const char *page_lengths(size_t point);
 
 /* The codes of the warnings about a point, such as "overload, guarantee"; valid until the next call. */
 const char *page_warning_codes(size_t point);
@@ -48,6 +57,8 @@ const void *page_rows_at(void);
 int page_scene(void);
 
 /* For the request of a sweep: the parameters that apply at none of its points, with a space after each.
+ * Lengths follow, as in page_lengths: those that `derive` gives the last point alone; or, in a request
+ * without that line, those that it would change, with the values that they have without it.
  * Returns the length of the answer, or -1 if no point is valid. */
 int page_unused(void);
 

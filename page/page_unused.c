@@ -1,5 +1,5 @@
-/* Which parameters apply at no point of a request, so that a page can hide their controls; and which lengths
- * a call in Python must name to run as long as the page, which keeps those of its form. Nothing is run. */
+/* Which parameters apply at no point of a request, so that a page can hide their controls; and how long its
+ * runs are. Nothing is run. */
 #include "page.h"
 
 #include <stdlib.h>
@@ -17,8 +17,9 @@ typedef struct survey {
     dlab_condition condition;
     bool applies[DLAB_FIELDS_MAX];
     bool chosen[DLAB_FIELDS_MAX], must_name[DLAB_FIELDS_MAX];
-    double lengths[DLAB_FIELDS_MAX]; /* of the parameters that a call must name */
-    size_t valid;                    /* points so far */
+    double lengths[DLAB_FIELDS_MAX]; /* of the parameters that an exact request must name */
+    bool derives_lengths;
+    size_t valid; /* points so far */
     dlab_error err;
 } survey;
 
@@ -52,6 +53,15 @@ static bool note_lengths(survey *s)
     return has_noted;
 }
 
+/* Note the lengths that a call of this point alone derives. */
+static void note_derived_lengths(survey *s)
+{
+    memset(s->must_name, 0, sizeof s->must_name);
+    (void)settle_copy(s, s->fitted, false, s->must_name);
+    for (int k = 0; k < s->params.count; k++)
+        if (s->must_name[k]) s->lengths[k] = dlab_field_number(&s->params.fields[k], s->fitted);
+}
+
 static void visit_point(survey *s)
 {
     static const uint32_t nothing_kept = 0;
@@ -59,9 +69,10 @@ static void visit_point(survey *s)
     dlab_memory memory = { .budget = DLAB_PAGE_MEMORY / 2 };
     dlab_error why = { .code = DLAB_OK };
     dlab_ready ready;
+    if (s->derives_lengths) note_derived_lengths(s);
     if (dlab_ready_open(&ready, s->model, &s->params, &pool, dlab_catalogue_with(NULL), &memory, &why) ==
             DLAB_OK &&
-        dlab_ready_row(&ready, s->row, NULL, &why) == DLAB_OK) {
+        dlab_ready_row(&ready, s->derives_lengths ? s->fitted : s->row, NULL, &why) == DLAB_OK) {
         const dlab_situation situation = { .params = ready.row,
                                            .pool = &ready.pool,
                                            .wanted = &nothing_kept };
@@ -73,7 +84,7 @@ static void visit_point(survey *s)
     }
     dlab_ready_close(&ready);
     /* Naming one length can move the other. */
-    while (why.code == DLAB_OK && note_lengths(s)) continue;
+    while (why.code == DLAB_OK && !s->derives_lengths && note_lengths(s)) continue;
 }
 
 static int open_model(survey *s, const char *name)
@@ -97,6 +108,7 @@ static void read_request(survey *s, char *at)
     while (*at != '\0' && s->err.code == DLAB_OK) {
         line = page_line(&at);
         const char *what = page_word(&line), *name = page_word(&line);
+        s->derives_lengths |= strcmp(what, "derive") == 0;
         const bool adds = strcmp(what, "add") == 0;
         if (!adds && strcmp(what, "set") != 0) continue;
         dlab_mark_chosen(s->chosen, s->model, &s->params, name);

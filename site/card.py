@@ -152,7 +152,7 @@ class Card:
     def grade(self, chosen: Chosen | None = None, seed: int = GRADING_SEED) -> Grade:
         """Grade a choice of options as the page does, adding runs while the verdict is undecided."""
         bounds = [self.bound(goal) for goal in self.goals]
-        accepted = unanswered.ON_SUCCESS  # a page knows only the latency of the answered requests
+        accepted = unanswered.find_bounds(bounds)
         for reps in self.grading_reps:
             runs = dl.sweep(self.model, **self._measured_with(chosen), reps=reps, seed=seed)
             estimates = [goals.result_at(bound, runs, 0, accepted) for bound in bounds]

@@ -41,8 +41,10 @@ struct dlab_study_plan {
     const dlab_layout *outputs[DLAB_TABLES_MAX]; /* of the tables from which columns have been read */
     dlab_arena arena;                            /* holds both, and the texts of values */
     dlab_names_given names_given;
-    bool chosen[DLAB_FIELDS_MAX]; /* the parameters that a setting or an axis changes */
-    bool is_exact;                /* the settings are those of a form, which shows every switch */
+    bool chosen[DLAB_FIELDS_MAX];  /* the parameters that a setting or an axis changes */
+    bool is_exact;                 /* the settings are those of a form, which shows every switch */
+    bool keeps_lengths;            /* a length that was not chosen keeps its default */
+    bool derived[DLAB_FIELDS_MAX]; /* the lengths that the run has derived */
     /* For each distribution among the parameters, the text that set it. NULL: its default; "": no text. */
     const char *distribution_texts[DLAB_FIELDS_MAX];
     bool has_points; /* the base rows come from dlab_study_points */

@@ -1,7 +1,7 @@
 /* The page of a card: one set of controls for the scene, the sweep and the task. */
 
 import { chart, legend } from "../../python/distlab/_live/chart.js";
-import { openCore, Replaced, sweepRequest, table } from "../../python/distlab/_live/core.js";
+import { goalsRequest, openCore, Replaced, sweepRequest, table } from "../../python/distlab/_live/core.js";
 import { goalVerdict, jointVerdict } from "../../python/distlab/_live/goals.js";
 import { pythonLine, scaled } from "../../python/distlab/_live/results.js";
 import { keepInAddress } from "../../python/distlab/_stage/player/page.js";
@@ -134,7 +134,9 @@ class Card {
     try {
       const core = await this.core;
       if (!core) throw new Error("This browser cannot run the core.");
-      const answer = await core.ask(asker, "sweep", sweepRequest(setting, columns), columns.length);
+      const request =
+        asker === "verdict" ? goalsRequest(setting, this.task.goals) : sweepRequest(setting, columns);
+      const answer = await core.ask(asker, "sweep", request, columns.length);
       return choice === this.choice ? table(answer, columns) : undefined;
     } catch (error) {
       if (!(error instanceof Replaced)) this.say(`This could not be simulated: ${Object(error).message}`);

@@ -1,7 +1,7 @@
 /* The verdict on a goal of a card, in words. */
 
 import { goalVerdict } from "../../python/distlab/_live/goals.js";
-import { limitsText, shown, withUnit } from "../../python/distlab/_live/numbers.js";
+import { failuresText, limitsText, shown, withUnit } from "../../python/distlab/_live/numbers.js";
 import { scaled } from "../../python/distlab/_live/results.js";
 
 /** @import {Estimate} from "../../python/distlab/_live/core.js" */
@@ -26,6 +26,7 @@ export function goalLine(estimate, goal, runs) {
   let basis = limitsText(seen, digits);
   if (goal.extreme) basis = `in ${runs} runs`;
   else if (goal.aboutRuns && verdict === "holds") basis = `in all ${runs} runs`;
+  if (estimate.mean === Infinity && estimate.failures) basis = failuresText(estimate);
   const parts = [withUnit(shown(seen.mean, digits), goal.unit), basis && `(${basis})`].filter(Boolean);
   const value = parts.map((part) => part.replaceAll(" ", "\u00a0")).join(" ");
   const caveat = verdict === "undecided" ? ", too close to call" : "";

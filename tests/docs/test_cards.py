@@ -10,7 +10,6 @@ import warnings
 import pytest
 
 import distlab as dl
-from distlab._outputs import unanswered
 from distlab._stage import script
 from distlab._studies.space import goals
 from distlab.lesson import _sources
@@ -18,7 +17,7 @@ from making import ROOT
 
 sys.path.insert(0, str(ROOT / "site"))
 import card_page
-from card import FOLDER, GRADING_SEED, Card, Grade, cards
+from card import FOLDER, Card, Grade, cards
 
 pytestmark = pytest.mark.may_warn(
     "event: hold outlasts its lease",
@@ -99,19 +98,15 @@ def test_the_task_is_failed_at_first_and_solved_by_few_choices(card):
     assert tuple(card.usual.values()) not in winners(card)
     assert 1 <= len(winners(card)) <= len(measured(card)) / 4
     assert {grade.verdict for grade in measured(card).values()} == {"holds", "fails"}
-    assert all(math.isfinite(value) for grade in measured(card).values() for value, _, _ in grade.estimates)
+    assert not any(math.isnan(value) for grade in measured(card).values() for value, _, _ in grade.estimates)
 
 
-@each_card
-def test_no_solution_meets_a_goal_by_dropping_work(card):
-    """A page judges the answered requests. A study, which counts the failed ones, must agree with it."""
-    bounds = [card.bound(goal) for goal in card.goals]
-    for chosen in card.choices():
-        grade = measured(card)[tuple(chosen.values())]
-        if grade.verdict == "holds":
-            runs = dl.sweep(card.model, **card._measured_with(chosen), reps=grade.reps, seed=GRADING_SEED)
-            verdicts = [goals.verdict(bound, runs, 0, unanswered.find_bounds(bounds)) for bound in bounds]
-            assert set(verdicts) == {"holds"}, chosen
+def test_a_choice_that_drops_work_misses_a_goal_on_latency():
+    """Without a waiting room no job waits, and some are lost."""
+    card = Card(next(FOLDER.glob("*_queue.toml")))
+    card.written["set"]["capacity"], card.grading_reps = 1, [2]
+    grade = card.grade()
+    assert grade.estimates[0][0] == math.inf and grade.verdicts[0] == "fails"
 
 
 @each_card

@@ -3,7 +3,7 @@
 PAGE_CORE  = python/distlab/_live/core.wasm.gz
 # What installs the compiler. setup.py brings its own.
 PAGE_NEEDS = $(BIN)/python
-PAGE_CALLS = warning_codes open sweep scene unused rows rows_at text table check
+PAGE_CALLS = warning_codes omission lengths open sweep scene unused rows rows_at text table check
 PAGE_CC    = build/page/zig cc -target wasm32-wasi -Os -g0 -msimd128
 PAGE_FLAGS = -std=gnu11 -ffp-contract=off -fno-math-errno -fvisibility=hidden -ffile-prefix-map=$(CURDIR)/= -Icsrc/include -Icsrc
 PAGE_LINK  = -mexec-model=reactor -Wl,--gc-sections,-s,-z,stack-size=1048576,--max-memory=402653184 \

@@ -136,7 +136,7 @@ static int make_runs(runner *r, uint64_t number, uint64_t count)
                          .seed = (uint64_t)r->given.seed * MIXES + number % MIXES,
                          .sweep = { .threads = 1, .steps_max = EVENTS_MAX } };
     /* The mixes decide which faults exist, and a setting of the test need not apply in each of them. */
-    if (dlab_study_open(&study) != NULL) study.plan->is_exact = true;
+    if (dlab_study_open(&study) != NULL) study.plan->is_exact = study.plan->keeps_lengths = true;
     dlab_study_set_all(&study, fault_mixes[number % MIXES]);
     dlab_study_set_all(&study, BASE_SETTINGS);
     if (r->given.clients.client_rate <= 0) dlab_study_set_all(&study, CLOSED_LOAD);

@@ -19,6 +19,8 @@ export class Control {
   given = { text: "", shown: "" };
   /** @type {number[]} */
   stops = [];
+  /** @type {string | undefined} the value of a length while its box is empty */
+  derived;
 
   /**
    * @param {EntryField} field
@@ -44,6 +46,18 @@ export class Control {
       this.offer("Add:", field.rows, (row) => (this.text === "none" ? row : `${this.text}; ${row}`));
     if (field.examples && !field.positions) this.offer("Choose:", field.examples, (example) => example);
     this.text = field.text;
+    this.showDerived(field.usual);
+  }
+
+  /**
+   * Show the value that a length has while its box is empty.
+   * @param {string | undefined} text
+   */
+  showDerived(text) {
+    if (text === undefined) return;
+    this.derived = text;
+    this.input.setAttribute("placeholder", `${toBox(Number(text), this.field.factor)} (auto)`);
+    if (this.isDefault) this.place(Number(text));
   }
 
   /**
@@ -113,7 +127,7 @@ export class Control {
 
   /** Handle an edit: move the slider to the new value, and report the change. */
   typed() {
-    this.place(this.number(this.text));
+    this.place(this.number(this.resolve(this.text)));
     this.changed();
   }
 
@@ -138,6 +152,7 @@ export class Control {
       // Show even an invalid choice. The core will report what is wrong with it.
       input.add(new Option(text, text));
     if (input instanceof HTMLTextAreaElement) input.value = text.replace(/;\s*/g, ";\n");
+    else if (this.field.usual && text === this.field.text) input.value = "";
     else input.value = Number.isNaN(number) || factor === 1 ? text : toBox(number, factor);
     if (text === this.field.text && number % 1 && input.value.length > LETTERS_IN_A_BOX)
       input.value = String(rounded(number * factor, 4));
@@ -155,13 +170,19 @@ export class Control {
     if (this.input.value === this.given.shown) return this.given.text;
     const typed = this.input.value.trim().replace(/([;,(]?)\s*\n\s*/g, (_, end) => `${end || ";"} `);
     const { factor, text: defaultText } = this.field;
+    if (this.field.usual && !typed) return defaultText;
     if (Number.isNaN(this.number(typed)) || factor === 1) return typed || "none";
     return typed === toBox(this.number(defaultText), factor) ? defaultText : String(fromBox(typed, factor));
   }
 
   set text(text) {
     this.show(text);
-    this.place(this.number(text));
+    this.place(this.number(this.resolve(text)));
+  }
+
+  /** @type {(text: string) => string} Replace "auto" by the length that it stands for. */
+  resolve(text) {
+    return text === this.field.text ? (this.derived ?? text) : text;
   }
 
   /**
@@ -175,13 +196,13 @@ export class Control {
     const distances = this.stops.map((stop) => Math.abs(stop - number));
     this.bar.max = String(this.stops.length - 1);
     this.bar.value = String(Number.isNaN(number) ? 0 : distances.indexOf(Math.min(...distances)));
-    this.bar.setAttribute("aria-valuetext", this.input.value);
+    this.bar.setAttribute("aria-valuetext", this.input.value || this.words(this.resolve(this.text)));
     this.bar.classList.toggle("dl-unset", Number.isNaN(number));
   }
 
   /** The control's numeric value in SI units, or NaN if it has none. */
   get value() {
-    return this.field.positions?.[Number(this.text)]?.at ?? numberOfCell(this.text);
+    return this.field.positions?.[Number(this.text)]?.at ?? numberOfCell(this.resolve(this.text));
   }
 
   /**

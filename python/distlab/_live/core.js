@@ -9,24 +9,31 @@ import { inflate } from "../_stage/player/packed.js";
 const REPLACE_AFTER_MS = 400;
 /** The step budget that all runs of one request share, which is about a minute of work. */
 const REQUEST_STEPS = 2e9;
+/** A smaller share of failures is an error of rounding, as in omissions.h. */
+const NO_FAILURES = 1e-9;
 
 /**
- * A sweep along x; without x it is a single point. Parameters are texts, as the core reads them.
+ * A sweep along x; without x it is a single point. Parameters are texts, as the core reads them. With
+ * `derives`, the lengths that are not in `set` follow from the rest, as in Python; otherwise they are
+ * the defaults.
  * @typedef {{model: string, set: Record<string, string>, x?: string, xs?: string[], reps: number,
- *   seed: number | string}} Setting
+ *   seed: number | string, derives?: boolean}} Setting
  */
 /** @typedef {Pick<Setting, "model" | "set" | "seed">} RunSetting */
 /**
  * What worker.js answers. Each kind of request fills only its own members.
  * @typedef {{points: number, values: Float64Array, remark: string, took: number, rows: ArrayBuffer,
  *   count: number, bytes: ArrayBuffer, names: string[] | null, verdict: object,
- *   lengths: Record<string, string>, noScatter: boolean[], warnings?: string[]}} CoreAnswer
+ *   lengths: Record<string, string>, noScatter: boolean[], warnings?: string[], leftOut: number[],
+ *   omissions: string[], pointLengths: Record<string, string>[]}} CoreAnswer
  */
 /**
- * A metric at one point. `warnings` lists the point's warning codes, such as "overload, guarantee". `note`
- * describes the failures that the value leaves out.
+ * A metric at one point. `warnings` lists the point's warning codes, such as "overload, guarantee".
+ * `failures` are the failed requests of a latency, and `note` describes them if they are many. `lengths` has
+ * those that were derived.
  * @typedef {{mean: number, low: number, high: number, theory: number, agree?: boolean,
- *   warnings?: string, note?: string}} Estimate
+ *   warnings?: string, failures?: {share: number, what: string}, note?: string,
+ *   lengths?: Record<string, string>}} Estimate
  */
 /**
  * @typedef {{id: number, asker: unknown, kind: string, request: Uint8Array, columns: number, begun?: number,
@@ -182,18 +189,27 @@ const runsOf = ({ x, xs = [], reps }) => reps * (x ? xs.length : 1);
  * @param {number} runs the number of runs that share the step budget
  */
 export function sweepRequest(setting, columns, runs = runsOf(setting)) {
-  const { model, set, x, xs = [], reps, seed } = setting;
+  const { model, set, x, xs = [], reps, seed, derives } = setting;
   const fixedParams = Object.entries(set).filter(([name]) => name !== x);
   return [
     `model ${model}`,
     `reps ${reps}`,
     `seed ${seed}`,
     `steps ${Math.ceil(REQUEST_STEPS / runs)}`,
+    ...(derives ? ["derive"] : []),
     ...fixedParams.map(([name, text]) => `set ${name} ${text}`),
     ...(x ? xs.map((text) => `add ${x} ${text}`) : []),
     ...columns.map((name) => `get ${name}`),
   ].join("\n");
 }
+
+/**
+ * Return the request for the columns of goals, as they are judged: a failed request is infinitely slow,
+ * unless one of the goals bounds the failures.
+ * @type {(setting: Setting, goals: {column: string, sign: string}[]) => string}
+ */
+export const goalsRequest = (setting, goals) =>
+  [sweepRequest(setting, []), ...goals.map(({ column, sign }) => `goal ${sign} ${column}`)].join("\n");
 
 /**
  * Return the request for a single run: repetition `rep` of a setting. `lines` are appended to it.
@@ -209,7 +225,8 @@ export const traceRequest = (setting, rep) => runRequest(setting, rep, ["keep tr
  * Return the estimates in an answer, indexed by point and then by column.
  * @type {(answer: CoreAnswer, columns: string[]) => Estimate[][]}
  */
-export function table({ points, values, noScatter, warnings: codes }, columns) {
+export function table(answer, columns) {
+  const { points, values, noScatter, leftOut, omissions, pointLengths, warnings: codes } = answer;
   return Array.from({ length: points }, (_, i) =>
     columns.map((name, c) => {
       const [mean, low, high, theory] = values.subarray(4 * (i * columns.length + c));
@@ -217,7 +234,10 @@ export function table({ points, values, noScatter, warnings: codes }, columns) {
       const isQuantile = /_p\d+\b/.test(name);
       const agree = noScatter[i * columns.length + c] && low < high && !isQuantile;
       const warnings = codes?.[i];
-      return { mean, low, high, theory, ...(agree && { agree }), ...(warnings && { warnings }) };
+      const remarks = { ...(agree && { agree }), ...(warnings && { warnings }) };
+      const share = leftOut[i * columns.length + c];
+      const failures = share > NO_FAILURES ? { share, what: omissions[c] } : undefined;
+      return { mean, low, high, theory, ...remarks, failures, lengths: pointLengths[i] };
     }),
   );
 }

@@ -15,7 +15,8 @@ import { labelParts } from "./numbers.js";
  * @property {string} takes
  * @property {string} applies the condition under which it has an effect
  * @property {string} group
- * @property {string} text its default
+ * @property {string} text its default; "auto" for a length that follows from the other parameters
+ * @property {string} [usual] the value of such a length where nothing calls for another
  * @property {boolean} optional
  * @property {string[]} [choices]
  * @property {string[]} [replaces] the parameters that a shared parameter such as `duration` sets
@@ -41,10 +42,6 @@ import { labelParts } from "./numbers.js";
  *   repeated?: boolean}} EntryColumn
  */
 /**
- * The columns `times` leave out a share of the requests: the sum of `columns`, or 1 minus it if `good`.
- * @typedef {{times: string[], columns: string[], good: boolean, what: string}} Omission
- */
-/**
  * @typedef {object} Entry
  * @property {string} name
  * @property {string} title
@@ -57,8 +54,8 @@ import { labelParts } from "./numbers.js";
  * @property {string[]} essentials
  * @property {EntryField[]} fields
  * @property {EntryColumn[]} columns
- * @property {Omission[]} [omissions]
  * @property {boolean} exact
+ * @property {boolean} [derives] whether the lengths that are not set follow from the other parameters
  * @property {string} x
  * @property {number[]} xs
  * @property {string} y
@@ -81,12 +78,12 @@ import { labelParts } from "./numbers.js";
  * A curve with sliders, as spec.py describes it.
  * @typedef {{model: string, exact: boolean, set: Record<string, string>, scene?: boolean, call?: string,
  *   x: {param: string, label: string, log: boolean, points: {at: number, text: string}[]}, y: EntryColumn,
- *   omissions?: Omission[],
+ *   derives?: boolean,
  *   sliders: {name?: string, label: string, start: number, positions: Position[]}[]}} FigureSpec
  */
 
 /** @param {FigureSpec} figure */
-export function entryOfFigure({ model, exact, set, scene, call, x, y, omissions, sliders }) {
+export function entryOfFigure({ model, exact, set, scene, call, x, y, derives = false, sliders }) {
   const fields = sliders.map((slider, k) => ({
     name: String(k),
     ...slider,
@@ -102,7 +99,7 @@ export function entryOfFigure({ model, exact, set, scene, call, x, y, omissions,
    * The descriptions of an Entry are omitted, because a `brief` panel does not show them.
    * @type {object}
    */
-  const entry = { name: model, exact, scene, call, omissions, brief: true, ...curve, ...controls };
+  const entry = { name: model, exact, scene, call, derives, brief: true, ...curve, ...controls };
   return /** @type {Entry} */ (entry);
 }
 

@@ -16,7 +16,8 @@ import { meetsGoal } from "./chart.js";
  */
 export function goalVerdict({ mean, low, high }, goal) {
   const [best, worst] = goal.sign === "<=" ? [low, high] : [high, low];
-  if (goal.aboutRuns || !Number.isFinite(mean)) return meetsGoal(mean, goal) ? "holds" : "fails";
+  const isCertain = goal.aboutRuns || Number.isNaN(mean) || (!Number.isFinite(mean) && !(low < high));
+  if (isCertain) return meetsGoal(mean, goal) ? "holds" : "fails";
   if (Number.isNaN(low) || Number.isNaN(high)) return "undecided";
   if (meetsGoal(worst, goal)) return "holds";
   return meetsGoal(best, goal) ? "undecided" : "fails";

@@ -13,7 +13,7 @@ import { numbersHtml } from "./views.js";
 /**
  * `turn` numbers the last change that the kernel has seen. `rows` is absent before its first answer.
  * @typedef {{state: PanelState & {turn: number}, error?: string, rows?: PanelRows, unused: string[],
- *   notes: string[], remark: string, code: string}} KernelAnswer
+ *   lengths: Record<string, string>, notes: string[], remark: string, code: string}} KernelAnswer
  */
 
 const KERNEL_BUSY = "Waiting for the kernel. If it is not busy, run the cell again.";
@@ -89,7 +89,7 @@ class KernelPanel extends Panel {
 
   /** Show the kernel's state and its answer, unless the reader has changed something since. */
   async follow() {
-    const { state, error, rows, unused, notes, remark, code } = this.answer();
+    const { state, error, rows, unused, lengths, notes, remark, code } = this.answer();
     if (state.turn < this.turn) return;
     this.turn = state.turn;
     const set = changesOf(state.set, this.known.set);
@@ -106,6 +106,7 @@ class KernelPanel extends Panel {
     this.tell("", true);
     this.codes[0].textContent = code;
     if (!this.entry.brief) this.hide(unused);
+    this.showLengths(lengths);
     if (this.view === "curve") return this.answered(this.showCurves(rows, state.set, remark));
     try {
       if (this.view === "watch") await this.watch(this.setting(state.set));

@@ -69,6 +69,13 @@ export function limitsText({ mean, low, high }, digits = 4) {
 }
 
 /**
+ * Return a phrase such as "74 % of the requests fail"; empty if none does.
+ * @param {{failures?: {share: number, what: string}}} estimate
+ */
+export const failuresText = ({ failures }) =>
+  failures ? `${shown(100 * failures.share, failures.share > 0.99 ? 6 : 2)} % of the ${failures.what}` : "";
+
+/**
  * Split a label such as "Latency (ms)" into its name and its unit.
  * @type {(label: string) => string[]}
  */

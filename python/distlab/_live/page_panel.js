@@ -159,30 +159,29 @@ export class PagePanel extends Panel {
    */
   async show(setting) {
     const texts = this.texts();
-    if (!this.entry.brief) {
-      const request = sweepRequest(this.axis.forCore(setting) ?? setting, []);
-      const { names, lengths } = await this.ask("unused", request);
-      // The setting, and possibly the axis, may have changed while the core was answering.
-      if (this.outdated) return "";
-      if (names) this.hide(names);
-      this.showCode({ ...setting, set: { ...setting.set, ...lengths } });
-    }
-    return this.view === "curve" ? this.curveView(setting, texts) : this.settingView(setting);
+    if (this.entry.brief) return this.curveView(setting, texts);
+    /** @param {Setting} asked */
+    const survey = (asked) => this.ask("unused", sweepRequest(asked, []));
+    const own = await survey({ ...setting, x: undefined });
+    const { names } = setting.x ? await survey(this.axis.forCore(setting) ?? setting) : own;
+    // The setting, and possibly the axis, may have changed while the core was answering.
+    if (this.outdated) return "";
+    if (names) this.hide(names);
+    this.showLengths(own.lengths);
+    if (this.view === "curve") return this.curveView(setting, texts);
+    // A single run keeps these lengths, also if the reader adds faults to its scene.
+    return this.settingView({ ...setting, set: { ...setting.set, ...own.lengths }, derives: false });
   }
 
   /** @type {(setting: Setting, texts: Texts) => Promise<string>} */
   async curveView(setting, texts) {
     const [y, { axis }] = [this.column(), this];
-    const omission = this.entry.omissions?.find(({ times }) => times.includes(y.name));
-    const shares = omission?.columns ?? [];
     let remark = "";
     /** @param {Setting} sweepSetting */
     const sweep = async (sweepSetting) => {
-      const request = sweepRequest(sweepSetting, [y.source ?? y.name, ...shares]);
-      const answer = await this.ask("sweep", request, 1 + shares.length);
+      const answer = await this.ask("sweep", sweepRequest(sweepSetting, [y.source ?? y.name]), 1);
       remark ||= sweepSetting === kept ? "" : answer.remark;
-      const estimates = table(answer, [y.name, ...shares]);
-      return estimates.map(([value, ...counted]) => [withFailures(value, counted, omission)]);
+      return table(answer, [y.name]).map((row) => row.map(withFailures));
     };
     const earlier = this.kept && this.setting(this.kept);
     const isComparable = !y.source || earlier?.set.topology === setting.set.topology;

@@ -173,6 +173,11 @@ export class Panel {
     hideUnused(this.find(".pg-controls"), this.controls, unused, alwaysVisible);
   }
 
+  /** @param {Texts} lengths those that differ from their usual values at the current setting */
+  showLengths(lengths) {
+    for (const [name, control] of this.controls) control.showDerived(lengths[name] ?? control.field.usual);
+  }
+
   /**
    * For a graph of services, update the columns and axes to match the current topology. Returns true if the
    * topology has changed.
@@ -236,6 +241,7 @@ export class Panel {
       set: this.values(texts),
       reps: readInteger("reps", 1),
       seed,
+      derives: this.entry.derives,
       ...axisPart,
     };
   }
@@ -324,7 +330,8 @@ export class Panel {
     return xs.map((value, point) => {
       const at = value * field.factor;
       const settings = { [field.label]: withUnit(shown(at), field.unit), ...words };
-      const setting = { ...sweep, set: { ...sweep.set, [x]: xTexts[point] } };
+      const set = { ...sweep.set, ...rows[point][0].lengths, [x]: xTexts[point] };
+      const setting = { ...sweep, set };
       const run = this.entry.scene ? { id: `${curve} ${point}`, settings, setting, curve, point } : undefined;
       return { x: at, ...rows[point][0], ...scaled(rows[point][0], factor), run };
     });

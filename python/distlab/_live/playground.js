@@ -42,18 +42,23 @@ class Playground extends PagePanel {
 
   /** Show a link's state, with the defaults of the release that made it. */
   async openLink(state) {
-    const findIdle = async (model, settings) => {
-      const request = sweepRequest({ model, set: Object.fromEntries(settings), reps: 1, seed: 1 }, []);
-      const answer = await this.core?.ask({}, "unused", request).catch(() => null);
-      return answer?.names ?? null;
+    const survey = async (model, settings, axis = {}) => {
+      const setting = { model, set: Object.fromEntries(settings), reps: 1, seed: 1, ...axis };
+      return this.core?.ask({}, "unused", sweepRequest(setting, [])).catch(() => null);
     };
+    const findIdle = async (model, settings) => (await survey(model, settings))?.names ?? null;
     const old = new OldDefaults(this.releases, state.release, findIdle);
-    if (old.changes.length === 0) return this.open(state);
+    if (old.changes.length === 0 && derivesLengths(state.release)) return this.open(state);
     const { hash } = location;
     const { x, xs } = state.x && state.xs ? state : this.entryOf(state.model);
     const points = x ? xs.map((value) => [[x, String(value)]]) : [];
     const settings = await old.restoreSettings(state.model, Object.entries(state.set), "alone", points);
-    if (location.hash === hash) this.open({ ...state, set: Object.fromEntries(settings) });
+    const set = Object.fromEntries(settings);
+    if (location.hash !== hash) return;
+    if (derivesLengths(state.release)) return this.open({ ...state, set });
+    for (const axis of [{}, { x, xs: xs.map(String) }])
+      Object.assign(set, (await survey(state.model, Object.entries(set), axis))?.lengths);
+    if (location.hash === hash) this.open({ ...state, set });
   }
 
   entryOf(name) {

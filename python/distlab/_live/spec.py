@@ -18,12 +18,11 @@ from distlab._base import codes, grid, policy_text, units
 from distlab._base.aliases import Array, JsonObject
 from distlab._base.checks import naming, unknown
 from distlab._base.descriptors import Field
-from distlab._inputs import design, dotted, params
+from distlab._inputs import design, dotted, lengths, params
 from distlab._inputs.call import resolve
 from distlab._inputs.model import Model, find
 from distlab._inputs.parts import policy_arguments
 from distlab._inputs.recipe import exact_text, settings_of
-from distlab._live import catalogue
 from distlab._outputs import limits, named
 
 POSITIONS_MAX = 400
@@ -142,11 +141,16 @@ class Figure:
         fields = [self.model.field(p) for p in self._changed_by(name)]
         return [{f.name: self._text(f, row) for f in fields} for row in rows]
 
+    def list_own_lengths(self) -> list[str]:
+        """Return the derived lengths that differ between the points, which each curve derives again."""
+        varying = lengths.list_varying(self.model, self.plan.rows)
+        return [name for name in varying if name in self.plan.derived]
+
     def fixed(self) -> dict[str, str]:
         """The parameters that no dimension sets and that are not at their defaults."""
         row = self.plan.rows.reshape(-1)[0]
         varied = [name for dim in self.plan.dims for name in self._changed_by(dim)]
-        names = params.changed(self.model, row, self.plan.pool, but=varied)
+        names = params.changed(self.model, row, self.plan.pool, but=varied + self.list_own_lengths())
         return {n: exact_text(self.model, self.model.field(n), row, self.plan.pool) for n in names}
 
     def _described(self, name: str) -> JsonObject:
@@ -187,7 +191,7 @@ class Figure:
                 "factor": units.field_factor(units.in_percent(self.column)),
                 **limits.extreme_entry(self.column),
             },
-            "omissions": catalogue.omissions(self.model, [self.column]),
+            **({"derives": True} if self.list_own_lengths() else {}),
             "sliders": [
                 {
                     "name": name,

@@ -32,7 +32,8 @@ function freedomText(entry, { name, low, high }) {
 /** Why a parameter is outside of what the task allows; empty if it is not. */
 function outside(entry, task, set) {
   for (const free of task.free) {
-    const value = Number(set[free.name] ?? entry.fields.find(({ name }) => name === free.name).text);
+    const field = entry.fields.find(({ name }) => name === free.name);
+    const value = Number(set[free.name] ?? field.usual ?? field.text);
     const low = free.low !== null && !(value >= free.low);
     const high = free.high !== null && !(value <= free.high);
     if (low || high) return `The task allows ${freedomText(entry, free)}.`;
@@ -54,7 +55,7 @@ function flawOf(entry, task) {
 
 /** Whether all runs have the best value that the column can have, such as no loss. */
 const isFlawless = ({ mean, low, high }, { sign }) =>
-  sign === "<=" ? mean === 0 || mean === low : mean === high;
+  sign === "<=" ? mean === 0 || (mean === low && mean < Infinity) : mean === high;
 
 /** The verdict on one goal. A limit is at the end of the column's range if the interval ends there. */
 function taskVerdict(entry, goal, estimate) {
@@ -80,9 +81,12 @@ function taskOutcome(entry, goals, row, setting) {
   const measured = `${bareLabel(column)} is ${valueText(column, value * column.factor, 4)}`;
   const wanted = `and the goal is ${limitText(column, goal)}`;
   const limits = limitsText(scaled(row[missed], column.factor)) || "no interval";
+  const failures = failuresText(row[missed]);
+  const isInfinite = failures && value === Infinity;
+  const why = isInfinite ? ` ${failures}, and a failure counts as infinitely slow.` : "";
   const text = fails
-    ? `Not met: ${measured}, ${wanted}.`
-    : `Undecided after ${reps} runs: ${measured} (${limits}), ${wanted}. Look for a wider margin.`;
+    ? `Not met: ${measured}, ${wanted}.${why}`
+    : `Undecided after ${reps} runs: ${measured} (${limits}), ${wanted}.${why} Look for a wider margin.`;
   return { ok: fails ? false : null, text, goal, value, seed, python: pythonLine(setting) };
 }
 
@@ -92,20 +96,17 @@ async function grade(core, entry, task, set) {
   const wrong = outside(entry, task, set);
   if (wrong) return { ok: false, text: wrong };
   const seed = hashOf(JSON.stringify([entry.name, task]));
-  const columns = task.goals.map(({ column }) => {
+  const goals = task.goals.map(({ column, sign }) => {
     const found = findColumn(entry, column);
-    return found?.source ?? found?.name ?? column;
+    return { column: found?.source ?? found?.name ?? column, sign };
   });
+  const columns = goals.map(({ column }) => column);
   for (const reps of entry.exact ? [1] : HIDDEN_REPS) {
-    const setting = { model: entry.name, set, reps, seed };
-    const [row] = table(
-      await core.ask("task", "sweep", sweepRequest(setting, columns), columns.length),
-      columns,
-    );
+    const setting = { model: entry.name, set, reps, seed, derives: true };
+    const [row] = table(await core.ask("task", "sweep", goalsRequest(setting, goals), goals.length), columns);
     const verdict = jointVerdict(task.goals.map((goal, c) => taskVerdict(entry, goal, row[c])));
     if (verdict === "undecided" && reps !== HIDDEN_REPS.at(-1)) continue;
-    const { lengths } = await core.ask("task", "unused", sweepRequest(setting, []));
-    return taskOutcome(entry, task.goals, row, { ...setting, set: { ...set, ...lengths } });
+    return taskOutcome(entry, task.goals, row, setting);
   }
 }
 

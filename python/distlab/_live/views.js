@@ -1,11 +1,11 @@
 /* The texts and tables on the page of a model, as HTML. */
 
-import { limitsText, safely, shown, withUnit } from "./numbers.js";
+import { failuresText, limitsText, safely, shown, withUnit } from "./numbers.js";
 import { scaled } from "./results.js";
 
 /** @import {ChartSpec} from "./chart.js" */
 /** @import {Estimate} from "./core.js" */
-/** @import {Entry, EntryColumn, Omission} from "./entry.js" */
+/** @import {Entry, EntryColumn} from "./entry.js" */
 /** @import {Gallery} from "./gallery.js" */
 /** @typedef {ChartSpec & {y: EntryColumn, here: number}} MarkedSpec */
 
@@ -31,17 +31,9 @@ export const bareLabel = ({ label, unit }) => (unit ? label.replace(` (${unit})`
 const intervalText = ({ extreme }, estimate, digits) =>
   extreme && estimate.low < estimate.high ? `the ${extreme} value seen` : limitsText(estimate, digits);
 
-/**
- * Return a latency with a note on the requests that it leaves out. `counted` has the omission's columns.
- * @type {(latency: Estimate, counted: Estimate[], omission?: Omission) => Estimate}
- */
-export function withFailures(latency, counted, omission) {
-  if (!omission) return latency;
-  const sum = counted.reduce((total, { mean }) => total + mean, 0);
-  const share = omission.good ? 1 - sum : sum;
-  const note = `${shown(100 * share, share > 0.99 ? 6 : 2)} % of the ${omission.what}`;
-  return share >= NOTABLE_SHARE ? { ...latency, note } : latency;
-}
+/** @type {(estimate: Estimate) => Estimate} Add a note to a latency that leaves out many requests. */
+export const withFailures = (estimate) =>
+  (estimate.failures?.share ?? 0) >= NOTABLE_SHARE ? { ...estimate, note: failuresText(estimate) } : estimate;
 
 /**
  * Return the line that states the result at the current setting. A preview passes a `remark`, which replaces
@@ -118,9 +110,12 @@ export function numbersHtml(columns, row, remark, notes) {
   const lines = rows.map((tableRow, k) => `<tr title="${tips[k]}">${cellsHtml("td", tableRow)}</tr>`);
   const head = ["Metric", remark ? `Value (${remark})` : "Value", "95 % interval", "Closed form"];
   const isOpen = columns.some(({ extreme }, k) => !extreme && row[k].high === Infinity && !remark);
-  const below = (notes ?? (isOpen ? [WHY_OPEN] : [])).map(
-    (note) => `<p class="dl-quiet">${safely(note)}</p>`,
-  );
+  const failing = row.findIndex((estimate) => withFailures(estimate).note);
+  const ownNotes = [
+    ...(failing < 0 ? [] : [`${failuresText(row[failing])}; “${bareLabel(columns[failing])}” omits them.`]),
+    ...(isOpen ? [WHY_OPEN] : []),
+  ];
+  const below = (notes ?? ownNotes).map((note) => `<p class="dl-quiet">${safely(note)}</p>`);
   return (
     '<div class="pg-table" tabindex="0" role="group" aria-label="All metrics"><table><thead><tr>' +
     `${cellsHtml("th", head)}</tr></thead>` +

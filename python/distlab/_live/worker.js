@@ -17,15 +17,25 @@ const done = (count) => {
   return count;
 };
 
+/** Read the lines "NAME VALUE" that follow the first line of a text. */
+const readLengths = (lines) => {
+  const pairs = lines.split("\n").map((line) => line.split(" "));
+  return Object.fromEntries(pairs.slice(1).map(([name, value]) => [name, String(Number(value))]));
+};
+
 const answers = {
   /** Four numbers for each point and column: mean, both ends of its interval, closed form. */
   sweep({ columns }) {
     const points = done(core.page_sweep());
-    const all = new Float64Array(core.memory.buffer, core.page_table(), 5 * points * columns);
-    const [values, errors] = [all.slice(0, 4 * points * columns), all.slice(4 * points * columns)];
+    const cells = points * columns;
+    const all = new Float64Array(core.memory.buffer, core.page_table(), 6 * cells);
+    const [values, errors] = [all.slice(0, 4 * cells), all.slice(4 * cells, 5 * cells)];
+    const leftOut = Array.from(all.slice(5 * cells));
+    const omissions = Array.from({ length: columns }, (_, column) => text(core.page_omission(column)));
+    const pointLengths = Array.from({ length: points }, (_, i) => readLengths(text(core.page_lengths(i))));
     const noScatter = Array.from(errors, (error) => error === 0);
     const warnings = Array.from({ length: points }, (_, point) => text(core.page_warning_codes(point)));
-    return { points, values, noScatter, warnings, remark: text() };
+    return { points, values, noScatter, leftOut, omissions, pointLengths, warnings, remark: text() };
   },
   /** The rows of the trace of one run. */
   trace() {
@@ -44,13 +54,11 @@ const answers = {
   },
   /**
    * The parameters that have no effect in a sweep; null if the core refuses its setting. Also the lengths
-   * that a call in Python must name to repeat it.
+   * that page.h describes.
    */
   unused() {
     if (core.page_unused() < 0) return { names: null, lengths: {} };
-    const lines = text().split("\n");
-    const [names, ...lengths] = lines.map((line) => line.split(" "));
-    return { names, lengths: Object.fromEntries(lengths.map(([name, x]) => [name, String(Number(x))])) };
+    return { names: text().split("\n")[0].split(" "), lengths: readLengths(text()) };
   },
   check() {
     done(core.page_check());

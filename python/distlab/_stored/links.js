@@ -42,6 +42,9 @@ export function releaseOfLink(version) {
   throw new Error(`The link was made by ${maker}; this page has ${LINK_STAMP}.`);
 }
 
+/** @type {(release: string) => boolean} Up to UNSTAMPED, a length that a link left out had its default. */
+export const derivesLengths = (release) => isLaterRelease(release, UNSTAMPED);
+
 /**
  * Return the text that means today what this parameter's text meant in a link of the playground.
  * @type {(version: string | null, name: string, text: string) => string}

@@ -10,8 +10,10 @@ from numpy.testing import assert_allclose, assert_array_equal
 import distlab as dl
 from distlab._base import units
 from distlab._live import playground, spec
+from distlab._outputs import unanswered
 from distlab._outputs.verdicts import share_of_decided
 from distlab._studies.explore.live import Live
+from distlab._studies.space import goals
 from distlab.lesson import _offline
 
 pytestmark = [
@@ -27,6 +29,7 @@ PAGE = "document.getElementById('playground').playground"
 READY = "document.querySelector('[data-ready]')"
 EDIT = f"{PAGE}.controls.get('topology').text = arguments[0]; {PAGE}.changed().then(arguments[1])"
 STATS = ("mean", "low", "high")
+TIMES = [f"{part}latency_{kind}" for part in ("", "db.", "db.write_") for kind in ("p50", "max")]
 
 
 def wait(driver, expression):
@@ -87,6 +90,29 @@ def test_every_offered_column_has_the_bits_of_python(driver, open_graph, preset)
             assert_array_equal(values[0], want[0], column["name"])
             # Limits need logarithms, whose last digit differs between the libraries of systems.
             assert_allclose(values[1:3], want[1:], rtol=1e-9, err_msg=column["name"])
+
+
+@pytest.mark.parametrize("bound", ["", "db.errors <= 1", "db.model.success_ratio >= 0", "goodput >= 0"])
+def test_goals_count_the_failures_that_python_counts(driver, open_graph, bound):
+    topology = f"{STORE}(op_timeout=20ms, loss=0.1)"
+    open_graph(topology, y="db.model.write_latency_p50")
+    texts = [f"{name} <= 1" for name in TIMES] + ([bound] if bound else [])
+    sweep = dl.sweep(GRAPH, topology=topology, jobs=100, reps=3, seed=1)
+    parsed = [goals.parse(sweep.model, text)[0] for text in texts]
+    sources = driver.execute_script(
+        f"""return arguments[0].map((name) =>
+          {PAGE}.entry.columns.find((one) => (one.spellings ?? [one.name]).includes(name)).source ?? name)""",
+        [text.split()[0] for text in texts],
+    )
+    lines = [f"goal {goal.sign} {source}" for goal, source in zip(parsed, sources, strict=True)]
+    request = "\n".join([f"model {GRAPH.name}", "reps 3", f"set topology {topology}", "set jobs 100", *lines])
+    script = f"""const [text, count, done] = arguments;
+    {PAGE}.core.ask("test", "sweep", text, count).then(({{values}}) => done([...values].map(String)));"""
+    found = np.array(driver.execute_async_script(script, request, len(lines)), float).reshape(-1, 4)
+    want = [goals.result_at(goal, sweep, 0, unanswered.find_bounds(parsed)) for goal in parsed]
+    assert_allclose(found[:, :3], want, rtol=1e-9)
+    assert np.isinf(found[:, 0]).any() == (bound != "goodput >= 0")
+    assert "% of the" in driver.execute_script(f"return {PAGE}.reading.textContent")
 
 
 @pytest.mark.parametrize(

@@ -1,5 +1,7 @@
 """The playground's figures say what they leave out, and its links and lines of code repeat them."""
 
+import functools
+import json
 import re
 import warnings
 
@@ -9,35 +11,88 @@ import distlab as dl
 from distlab._base.release import RELEASE
 from distlab._live import playground
 from distlab._stored import releases
-from test_page_core import ask, page, pages, settled, wait  # noqa: F401 - fixtures
+from test_page_core import page, pages, settled, wait  # noqa: F401 - fixtures
 
 # ruff: noqa: F811 - the tests take the imported fixture
 pytestmark = [pytest.mark.browser, pytest.mark.page_core]
 
 
+READY = 'return document.getElementById("playground").dataset.ready'
+PAGE = 'document.getElementById("playground").playground'
+LATE_CRASH = {"faults": "kind=crash, node=leader, at=30s"}
+
+
+def read_lines(browser):
+    """Return the lines for Python and the shell, and the lengths that both name."""
+    python, shell = browser.execute_script(
+        'return [...document.querySelectorAll(".pg-same > .dl-code")].map((code) => code.textContent)'
+    )
+    names = [set(re.findall(r" (jobs|warmup_fraction|duration|warmup)=", line)) for line in (python, shell)]
+    assert names[0] == names[1]
+    return python, names[0]
+
+
+def read_last_answer(browser):
+    """Return the first value in the last answer of the core, as a page's table has it."""
+    return browser.execute_script(f"return [...{PAGE}.answers.values()].at(-1).values[0]")
+
+
+@pytest.mark.parametrize("release", [RELEASE, "2"])
 @pytest.mark.parametrize(
     ("model", "given", "named"),
     [
         ("queueing.station", {"arrival_rate": "20"}, []),
         ("queueing.station", {"faults": "kind=pause, node=0, at=20s, lasts=1s"}, ["warmup_fraction"]),
         ("consensus.raft", {"faults": "kind=crash, node=leader, at=0.5s"}, ["warmup"]),
-        ("consensus.raft", {"faults": "kind=crash, node=leader, at=30s"}, ["duration"]),
-        ("consensus.raft", {"duration": "0.8"}, ["duration", "warmup"]),
+        ("consensus.raft", LATE_CRASH, ["duration"]),
+        ("consensus.raft", {"duration": "0.8"}, []),
     ],
 )
-def test_the_line_of_python_runs_as_long_as_the_page(page, model, given, named):
-    browser = page(link=playground.link(model, given, view="numbers", reps=2))
-    wait(browser, 'return document.getElementById("playground").dataset.ready')
-    python, shell = browser.execute_script(
-        'return [...document.querySelectorAll(".pg-same > .dl-code")].map((code) => code.textContent)'
-    )
-    for line in (python, shell):
-        assert set(re.findall(r" (jobs|warmup_fraction|duration|warmup)=", line)) == set(named)
-    settings = [f"set {name} {text}" for name, text in given.items()]
-    request = "\n".join([f"model {model}", "reps 2", "seed 1", *settings, "get latency_mean"])
-    with warnings.catch_warnings(action="ignore", category=dl.DistlabWarning):  # the runs are too short
+def test_a_page_derives_its_lengths_unless_its_link_is_old(page, release, model, given, named):
+    browser = page(link=playground.link(model, given, view="numbers", reps=2, v=release))
+    wait(browser, READY)
+    python, names = read_lines(browser)
+    assert names - given.keys() >= set(named) if release == "2" else names <= given.keys()
+    with warnings.catch_warnings(action="ignore", category=dl.DistlabWarning):  # old runs are too short
         sweep = eval(python, {"dl": dl})
-    assert ask(browser, "sweep", request, 1)["values"][0] == sweep.mean("latency_mean")
+    column = browser.execute_script(f"return {PAGE}.numberColumns()[0].name")
+    assert read_last_answer(browser) == sweep.mean(column)
+
+
+def test_a_length_is_derived_until_the_reader_types_one(page):
+    curve = {"view": "curve", "x": "nodes", "xs": "3,5", "y": "terms", "reps": 2}
+    browser = page(link=playground.link("consensus.raft", LATE_CRASH, **curve))
+    wait(browser, READY)
+    box = f"{PAGE}.controls.get('duration').input"
+    points = f"return {PAGE}.seen[0].points.map((point) => [point.mean, point.run.setting.set.duration])"
+    terms = dl.sweep("consensus.raft", nodes=[3, 5], **LATE_CRASH, reps=2, seed=1).mean("terms")
+    assert browser.execute_script(points) == [[value, "35"] for value in terms]
+    assert browser.execute_script(f"return {box}.placeholder") == "35 (auto)"
+    for typed, length in (("10", "10"), ("", "35")):
+        script = f"{box}.value = '{typed}'; {box}.dispatchEvent(new Event('change'))"
+        settled(browser, functools.partial(browser.execute_script, script))
+        assert [point[1] for point in browser.execute_script(points)] == [length] * 2
+        assert (".duration=10" in browser.current_url) == bool(typed)
+
+
+@pytest.mark.parametrize(
+    ("bound", "verdict", "words"),
+    [
+        ([], "false", "50 % of the jobs"),
+        ([{"column": "loss", "sign": "<=", "limit": 0.6}], "true", "Met"),
+        ([{"column": "abandonment", "sign": "<=", "limit": 0.6}], "false", "infinitely slow"),
+        ([{"column": "success_ratio", "sign": ">=", "limit": 0.4}], "true", "Met"),
+    ],
+)
+def test_a_task_accepts_lost_jobs_only_if_it_bounds_them(page, bound, verdict, words):
+    """Half of the jobs are lost, and the others have the p99 of the service time, 46 ms."""
+    task = {"text": "", "goals": [{"column": "latency_p99", "sign": "<=", "limit": 0.1}, *bound], "free": []}
+    given = {"capacity": "1", "arrival_rate": "100", "jobs": "500"}
+    browser = page(link=playground.link("queueing.station", given, task=json.dumps(task), reps=2))
+    wait(browser, READY)
+    browser.execute_script('document.querySelector(".pg-task button").click()')
+    assert wait(browser, 'return document.querySelector(".pg-task").dataset.verdict') == verdict
+    assert words in browser.execute_script('return document.querySelector(".pg-task").textContent')
 
 
 @pytest.mark.parametrize(("checked", "share", "word"), [("true", "100", "yes"), ("false", "–", "unknown")])

@@ -42,6 +42,19 @@ def test_plans_to_choose_from_are_told_apart(explore):  # noqa: F811
     assert seen[0] != seen[1]
 
 
+@pytest.mark.may_warn("unreached")
+def test_an_untouched_length_follows_a_late_fault(explore):  # noqa: F811
+    e = explore("consensus.leader_election", reps=2).set(mode="Numbers")
+    default = e.value["duration"]
+    e.set(faults=f"kind=crash, node=0, at={2 * default}")
+    assert e.result.params["duration"] == e.value["duration"] > 2 * default and "duration" not in e.code()
+    assert again(e.code()).array.tobytes() == e.result.array.tobytes()
+    e.set(duration=default)
+    assert e.result.params["duration"] == default == again(e.code()).params["duration"]
+    e.controls["duration"].take("auto")
+    assert e.result.params["duration"] > 2 * default
+
+
 def test_samples_to_choose_from_are_told_apart(explore):  # noqa: F811
     laws = [dl.empirical(np.linspace(low, 9e-3, 5000)) for low in (1e-3, 8e-3)]  # too long to be written out
     e = explore("queueing.station", service=laws, **FAST)

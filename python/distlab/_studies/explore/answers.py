@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from distlab._base import notices
 from distlab._engine.sweep import sweep
+from distlab._inputs import lengths
 from distlab._inputs.call import resolve
 from distlab._inputs.design import Axis
 from distlab._inputs.mechanisms import revise_names
@@ -31,11 +32,35 @@ class Along(NamedTuple):
     code: str
 
 
+class Setting(NamedTuple):
+    """The parameters at which the controls stand. The lengths in `auto` follow from the others."""
+
+    params: dict[str, Any]
+    auto: frozenset[str]
+
+    @property
+    def chosen(self) -> dict[str, Any]:
+        """The parameters without those lengths."""
+        return {name: value for name, value in self.params.items() if name not in self.auto}
+
+    def derive_lengths(self, model: Model, axes: Sequence[Axis] = ()) -> dict[str, Any]:
+        """Return those of them that do not keep their defaults, with their values at the first point."""
+        if not self.auto:
+            return {}
+        try:
+            plan = resolve(model, self.chosen, axes, check=False, exact=True)
+            touched = lengths.list_free(model, self.auto)
+            rows, names = lengths.derive(plan.model, plan.rows, plan.pool, touched)
+        except (TypeError, ValueError, KeyError):  # the sweep reports the mistake
+            return {}
+        return {name: rows[name].flat[0].item() for name in (*plan.derived, *names) if name in self.auto}
+
+
 class Request(NamedTuple):
     """What an explorer's controls ask to simulate.
 
     `along` is the axis of a curve, or None for a single setting. `kept` has the parameters of a curve kept
-    for comparison. `state` is the state of the panel.
+    for comparison. `state` is the state of the panel. The lengths in `auto` follow from the other parameters.
     """
 
     model: Model
@@ -43,9 +68,10 @@ class Request(NamedTuple):
     along: Along | None
     reps: int
     seed: int
-    kept: dict[str, Any] | None
+    kept: Setting | None
     state: JsonObject
     subject: Subject
+    auto: frozenset[str] = frozenset()
 
     @property
     def fixed(self) -> dict[str, Any]:
@@ -67,6 +93,11 @@ class Request(NamedTuple):
         value = self.params.get(self.state["x"])
         return value if isinstance(value, int | float) else None
 
+    @property
+    def auto_lengths(self) -> frozenset[str]:
+        """The lengths that neither a control nor the axis sets."""
+        return self.auto - {self.along.name} if self.along else self.auto
+
     def line(self, mask: bool = False) -> str:
         """Return the Python call that reproduces these numbers. `mask` adds ``errors="mask"``."""
         return self._without_hidden()._write_line(mask)
@@ -76,12 +107,14 @@ class Request(NamedTuple):
         if not self.model.built_in:
             return self
         params, axes = self.sweep_arguments
+        chosen = Setting(params, self.auto_lengths).chosen
         try:
-            plan = resolve(self.model, params, axes, check=False, exact=True)
+            plan = resolve(self.model, chosen, axes, check=False, exact=True)
         except (TypeError, ValueError):  # the sweep reports the mistake
             return self
         changed = [name for name, _ in views.arguments(self.model, self.fixed, self.subject)]
         names = revise_names(plan.model, plan.rows, plan.pool, [*changed, *plan.varied])
+        names = [name for name in names if name not in self.auto_lengths]
         return self._replace(
             params={name: value for name, value in self.params.items() if name in names},
             subject=self.subject._replace(stated=self.subject.stated.union(set(names) - set(changed))),
@@ -143,6 +176,9 @@ class Sweeps:
                 self._known.append(entry)
                 return entry[1:]
         params, axes = request.sweep_arguments
+        if Setting(params, request.auto_lengths).derive_lengths(request.model, axes):
+            # A call that states every parameter derives nothing, so make the one that the panel shows.
+            params, axes = request._without_hidden().sweep_arguments
         params |= {"reps": request.reps, "seed": request.seed, "threads": self._threads}
         with notices.recording(silent=True):
             result = sweep(request.model, *axes, errors="mask", progress=progress, token=token, **params)
@@ -161,7 +197,7 @@ class Sweeps:
         now, remark = self.run_request(request, token, progress)
         sweeps, others = {"now": now}, []
         if request.along and request.kept is not None:
-            others.append(("kept", "In the kept curve", request._replace(params=request.kept)))
+            others.append(("kept", "In the kept curve", request._replace(**request.kept._asdict())))
         if request.along and with_own:
             others.append(("own", "At this setting", request._replace(along=None)))
         for name, where, other in others:

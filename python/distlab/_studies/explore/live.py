@@ -28,7 +28,7 @@ from distlab._markup.markup import escape
 from distlab._plots import overlays, quantity, series
 from distlab._plots.plan import make_plan
 from distlab._studies.explore import policies, views
-from distlab._studies.explore.answers import Along, Answer, Request
+from distlab._studies.explore.answers import Along, Answer, Request, Setting
 from distlab._studies.explore.curve_axis import choose_axis
 from distlab._studies.explore.explorer import POINTS, Explorer
 from distlab._studies.explore.parameter_controls import Menu, Range, Slider, given_range, held
@@ -127,6 +127,9 @@ class Live(Explorer):
     def value(self) -> dict[str, Any]:
         """The parameters that the call and the sliders set (dict), without that of the axis."""
         return self._setting([int(control.text) for control in self.controls.values()])
+
+    def _read_controls(self) -> Setting:
+        return Setting(self.value, frozenset(self.figure.list_own_lengths()))
 
     def run(self, places: list[int]) -> Sweep:
         """The sweep with the sliders at these positions. ValueError if a point cannot be run."""

@@ -106,8 +106,7 @@ def switch_on(model: Model, given: dict[str, Any], x: str | None) -> tuple[dict[
         return given, {}
     single_values = {name for name, value in given.items() if not params.is_axis(value)}
     tables = {name: table for name, table in find_switched_tables(plan).items() if name in single_values}
-    lengths = {name: plan.rows[name].item() for name in plan.derived}
-    return given | tables, plan.switches | lengths
+    return given | tables, plan.switches
 
 
 def with_parts(model: Model, given: Mapping[str, Any], x: str | None) -> tuple[list[Field], dict[str, Any]]:
@@ -196,7 +195,11 @@ class Input:
     def set(self, value: Any) -> None:
         """Change the value, and tell the observers."""
         change, self._value = {"name": "value", "owner": self, "old": self._value, "new": value}, value
-        for observer in self._observers if change["old"] != value else ():
+        if change["old"] != value:
+            self._tell(change)
+
+    def _tell(self, change: JsonObject) -> None:
+        for observer in self._observers:
             observer(change)
 
     def observe(self, changed: Callable[[JsonObject], None], names: str = "value") -> None:
@@ -246,7 +249,12 @@ class Slider(Input):
 
 
 class Control(Slider):
-    """One parameter: its `value` as dl.run takes it. `given` is a range or the values to offer, if any."""
+    """One parameter: its `value` as dl.run takes it. `given` is a range or the values to offer, if any.
+
+    With `is_auto`, it is an untouched length, which follows from the other parameters.
+    """
+
+    is_auto = False
 
     def __init__(self, model: Model, field: Field, start: Any, given: Iterable[object] | None = None) -> None:
         self.model, self.field, self._given = model, field, given
@@ -270,14 +278,24 @@ class Control(Slider):
                 raise ValueError(
                     f"{self.name} = {value:g}: its slider goes from {span.low:g} to {span.high:g}"
                 )
-        if value is None and self.field.optional:
+        if self.is_auto:
+            self._choose_length(value, is_auto=False)
+        elif value is None and self.field.optional:
             Input.set(self, None)
         else:
             super().set(value)
 
+    def _choose_length(self, value: object, *, is_auto: bool) -> None:
+        """Take or release a length. That changes the runs even if the value stays."""
+        change = {"name": "value", "owner": self, "old": self._value, "new": value}
+        self._value, self.is_auto = value, is_auto
+        self._tell(change)
+
     @property
     def text(self) -> str:
         """The value as the panel has it."""
+        if self.is_auto:
+            return catalogue.AUTO
         if self.value in self.offered:
             return super().text
         if isinstance(self.value, Distribution):
@@ -296,12 +314,19 @@ class Control(Slider):
         if self.offered:
             super().take(text)
             return
+        if text == catalogue.AUTO and self.name in catalogue.list_auto_lengths(self.model):
+            if not self.is_auto:
+                self._choose_length(self.field.default, is_auto=True)
+            return
         is_off = text == "none" and self.field.type != "flags" and text not in (self.field.choices or ())
         try:
             value = held(self.model, self.field, None if is_off else text)
         except (TypeError, ValueError, KeyError):
             value = text
-        Input.set(self, value)
+        if self.is_auto:
+            self._choose_length(value, is_auto=False)
+        else:
+            Input.set(self, value)
 
     @functools.cached_property
     def _widgets(self) -> ControlWidget:
@@ -313,7 +338,8 @@ class Control(Slider):
 
     def about(self) -> JsonObject:
         """Its description for the panel: an EntryField of `entry.js`."""
-        about, span = catalogue.field_entry(self.model, self.field), self.span
+        describe = catalogue.control_entry if self._given is None else catalogue.field_entry
+        about, span = describe(self.model, self.field), self.span
         if dotted.is_dotted(self.name):
             about["text"] = ""  # it has no default
         if isinstance(span, Range):

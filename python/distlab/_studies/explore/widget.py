@@ -15,11 +15,11 @@ from distlab._stage import page, script
 from distlab._stage.linked import LinkedView
 from distlab._stage.widget import Answering
 from distlab._studies.explore import views
+from distlab._studies.explore.answers import Answer, Setting
 
 if TYPE_CHECKING:
     from distlab._base.aliases import JsonObject
     from distlab._outputs.results import Sweep
-    from distlab._studies.explore.answers import Answer
     from distlab._studies.explore.explorer import Explorer
 
 
@@ -54,7 +54,16 @@ def _numbers(answer: Answer) -> JsonObject:
         notes = views.footnotes(now, names)
     rows = {curve: _rows(sweep, names) for curve, sweep in answer.sweeps.items()}
     idle = unused.never_applying(now.model, now.data.rows, now.data.pool)
-    return {"rows": rows, "unused": idle, "notes": notes, "remark": answer.remark, "code": answer.line}
+    request = answer.request
+    derived = Setting(request.params, request.auto).derive_lengths(request.model)
+    return {
+        "rows": rows,
+        "unused": idle,
+        "lengths": {name: str(value) for name, value in derived.items()},
+        "notes": notes,
+        "remark": answer.remark,
+        "code": answer.line,
+    }
 
 
 class PanelWidget(Answering):
