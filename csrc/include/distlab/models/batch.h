@@ -164,11 +164,12 @@ typedef struct dlab_batch_dag_metrics {
     dlab_ratio speedup;
     /* [0 .. inf] Speed-up divided by the number of workers. */
     dlab_ratio efficiency;
-    /* [0 .. 1] Share of the time that workers are busy. */
+    /* [0 .. 1] Share of the time that workers are busy, over the same time as throughput. */
     dlab_ratio utilisation;
     /* [0 .. 1] Share of the time that they are not. */
     dlab_ratio idle_fraction;
-    /* [1/s, 0 .. inf] Items that leave the last stages per second of makespan. */
+    /* [1/s, 0 .. inf] Items that leave the last stages per second of makespan. With an arrival_rate and no
+     * barrier, only the time until the last task arrives counts. */
     dlab_ratio throughput;
     /* [s, 0 .. inf] Time of all attempts of a job together. */
     dlab_ratio worker_time;

@@ -119,12 +119,14 @@ typedef struct dlab_clocks_id_generator_metrics {
     dlab_histogram lookback;
     /* [s, 0 .. inf] Time from a request until its id is issued. */
     dlab_histogram latency;
+    /* [0 .. 1] Share of the requests that get no id, because all generators are down for good. */
+    dlab_ratio unanswered;
     /* [0 .. 1] Share of the requests that have to wait. */
     dlab_ratio delayed;
     /* [0 .. 1] Probability that a generator gets more requests in a tick than its sequence has numbers
      * (snowflake). */
     dlab_ratio tick_overflow;
-    /* [1/s, 0 .. inf] Ids issued per second, until the last one. */
+    /* [1/s, 0 .. inf] Ids issued per second, until the last request. */
     dlab_ratio throughput;
     /* [0 .. inf] Leaf pages of the index to write per 1000 inserts. */
     dlab_ratio pages_dirtied;
@@ -145,7 +147,7 @@ typedef struct dlab_clocks_id_generator_metrics {
      * used up (snowflake). */
     int64_t exhausted;
 } dlab_clocks_id_generator_metrics;
-_Static_assert(sizeof(dlab_clocks_id_generator_metrics) == 360, "dlab_clocks_id_generator_metrics");
+_Static_assert(sizeof(dlab_clocks_id_generator_metrics) == 376, "dlab_clocks_id_generator_metrics");
 typedef struct dlab_clocks_id_generator_ids_row {
     /* [s, 0 .. inf] When the id was issued. */
     double time;

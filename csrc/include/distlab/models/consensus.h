@@ -989,7 +989,9 @@ enum {
 };
 typedef struct dlab_consensus_paxos_params {
     /* What is agreed on. single: one value, once; multi: a log of commands, under a leader; cas: registers
-     * without a log or a leader (CASPaxos). */
+     * without a log or a leader (CASPaxos). The default is single if a call sets proposers, acceptors,
+     * retry or stagger, and nothing of clients or logs. A single decision has no processing, fsync or
+     * ordering unless the call sets them. */
     int32_t protocol;
     /* When a proposer gives up its ballot for a higher one. nack: when an acceptor refuses it; eager: also
      * when it hears that another proposer has started a higher one. */
@@ -1007,7 +1009,7 @@ typedef struct dlab_consensus_paxos_params {
     /* [s, 0 .. 1e+06] Wait before the higher ballot starts. None: no wait. */
     dlab_distribution backoff;
     /* [s, 1e-06 .. 1e+06] Time without a quorum, or without a heartbeat of the leader, after which a
-     * proposer starts a higher ballot. */
+     * proposer starts a higher ballot. For a store, the default grows to five round trips. */
     double timeout;
     /* [s, 1e-06 .. 1e+06] Time between heartbeats of the leader. */
     double heartbeat_interval;
@@ -1128,7 +1130,8 @@ typedef struct dlab_consensus_paxos_params {
      * pending, and None is 20000. */
     int64_t log_capacity;
     /* [1 .. 16, 0: off] Number of machines that are each a proposer and an acceptor. Node 0 leads first.
-     * None: proposers and acceptors are separate nodes; in a graph, 5. */
+     * None: proposers and acceptors are separate nodes, which is the default if a call sets their numbers;
+     * in a graph, 5. With quorums, the default is 5. */
     int64_t nodes;
     /* A system from dl.quorums, or its text, such as 'a*b + c*d', where a is the first acceptor. Its read
      * quorums are those of phase 1, and its write quorums those of phase 2. None: quorums by size. */
@@ -1180,7 +1183,8 @@ typedef struct dlab_consensus_paxos_metrics {
     int64_t holes;
     /* [0 .. 9e+15] single: number of proposers that have not learned the value within duration. */
     int64_t undecided;
-    /* [0 .. 9e+15] single: number of ballots that were given up because timeout had passed. */
+    /* [0 .. 9e+15] single: number of ballots within duration that were given up because timeout had
+     * passed. */
     int64_t timeouts;
     /* [0 .. 9e+15] Number of faults that began before the run ended. */
     int64_t fault_count;
@@ -1402,7 +1406,8 @@ enum {
     DLAB_CONSENSUS_RAFT_BUG_TORN_TAIL_TAKEN_AS_DURABLE = 20,
 };
 typedef struct dlab_consensus_raft_params {
-    /* [1 .. 16] Number of servers that vote at the start. */
+    /* [1 .. 16] Number of servers that vote at the start. The default grows to the next odd number that
+     * includes every server named in faults. */
     int64_t nodes;
     /* [0 .. 15] Number of further servers that are not members yet; changes and change_rate add them. */
     int64_t outsiders;
@@ -1432,7 +1437,8 @@ typedef struct dlab_consensus_raft_params {
     /* How reads are served. log: as an entry of the log; read_index: after a round of heartbeats; lease:
      * at once, while the leader's lease lasts; local: at once by any server, which may be stale. */
     int32_t read_mode;
-    /* Clients send reads to any server, which asks the leader for the commit index. */
+    /* Clients send reads to any server, which asks the leader for the commit index. With read_mode=local
+     * it answers by itself, and the default is true. */
     bool reads_anywhere;
     /* A server asks whether it could win an election before it increments its term. */
     bool pre_vote;
@@ -1444,7 +1450,8 @@ typedef struct dlab_consensus_raft_params {
     /* [0 .. 1] Fraction of election_timeout by which the leader's lease is shorter, to allow for clocks
      * that drift. */
     double lease_margin;
-    /* [s, 0.0001 .. 1000] Shortest election timeout. */
+    /* [s, 0.0001 .. 1000] Shortest election timeout. The default grows to five round trips, and those of
+     * election_spread and heartbeat_interval in proportion. */
     double election_timeout;
     /* [s, 0 .. 1000, -1: off] Range of election timeouts: they are uniform from election_timeout to
      * election_timeout + election_spread. None: equal to election_timeout, as in etcd. */
@@ -1472,11 +1479,11 @@ typedef struct dlab_consensus_raft_params {
     /* [16 .. 131072, 0: off] Number of entries that a log can hold, rounded up to a power of two. A leader
      * refuses commands when it has used half of the space beyond snapshot_every. The rest is for the empty
      * entries of later leaders; if they fill it, the cluster stays stuck. None: enough for every client,
-     * which is 24,576 more than snapshot_every, or 4096 without clients. */
+     * which is 24,576 more than snapshot_every, or less in a run that writes few entries. */
     int64_t log_capacity;
     /* [1 .. 131072, 0: off] Number of applied entries after which a server takes a snapshot. None: 8192,
-     * or more for many keys or a high load over long delays, but at most a quarter of a given
-     * log_capacity. */
+     * or more for many keys or a high load over long delays, or less if the run writes far fewer, but at
+     * most a quarter of a given log_capacity. */
     int64_t snapshot_every;
     /* [byte, 1 .. 1e+09] Maximum size of one append. A larger entry is sent by itself. */
     double batch_bytes;

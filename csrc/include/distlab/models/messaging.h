@@ -350,8 +350,7 @@ typedef struct dlab_messaging_idempotent_consumer_params {
     dlab_distribution store_delay;
     /* Crashes, pauses and slowness of the two instances of the consumer, nodes 0 and 1. They take turns
      * with the commands, and a duplicate goes to the other one. A crash interrupts all deliveries of its
-     * instance. No fault begins after the last command. If a crash or pause has no duration, all faults
-     * end then. */
+     * instance. No fault begins after the last command. */
     dlab_ref faults;
     /* [s, 1e-06 .. 1e+09] Length of one interval of the series. */
     double interval;
@@ -371,6 +370,8 @@ typedef struct dlab_messaging_idempotent_consumer_metrics {
     dlab_ratio wrong_accounts;
     /* [0 .. 1] Share of fetches that return a newer balance than that of their command. */
     dlab_ratio newer_reads;
+    /* [0 .. 1] Share of commands that are never acknowledged, because an instance is down for good. */
+    dlab_ratio unanswered;
     /* [0 .. 9e+15] Number of deliveries, including repeated ones. */
     int64_t deliveries;
     /* [0 .. 9e+15] Changes of a balance by a command that had already changed it. */
@@ -395,7 +396,7 @@ typedef struct dlab_messaging_idempotent_consumer_metrics {
     /* First invariant that was violated. */
     int32_t broken;
 } dlab_messaging_idempotent_consumer_metrics;
-_Static_assert(sizeof(dlab_messaging_idempotent_consumer_metrics) == 224, "dlab_messaging_idempotent_consumer_metrics");
+_Static_assert(sizeof(dlab_messaging_idempotent_consumer_metrics) == 240, "dlab_messaging_idempotent_consumer_metrics");
 typedef struct dlab_messaging_idempotent_consumer_steps_row {
     /* [s, 0 .. inf] End of the step. */
     double time;
@@ -2483,8 +2484,7 @@ typedef struct dlab_messaging_stream_processor_params {
     /* [s, 0 .. 1e+06] Time from a crash until the job begins to restore its state. */
     dlab_distribution restart;
     /* Crashes, pauses and slowness of the job, which is node 0. After a crash it restores its last
-     * checkpoint. No fault begins after `duration`. If a crash or pause has no duration, all faults end
-     * then. */
+     * checkpoint. No fault begins after `duration`. */
     dlab_ref faults;
     /* [s, 1e-06 .. 1e+09] Length of one interval of the series. */
     double interval;
@@ -2513,6 +2513,8 @@ typedef struct dlab_messaging_stream_processor_metrics {
     dlab_ratio wrong_fraction;
     /* [0 .. inf] Number of tumbling or hopping windows that an event belongs to. */
     dlab_ratio windows_per_event;
+    /* [0 .. 1] Share of the events that the job never reads, because it is down for good. */
+    dlab_ratio unanswered;
     /* Relative error of the sink's total (counts, joined rows or steps) against a batch run on all events. */
     double count_error;
     /* [s, 0 .. inf] Time from the end of a window, or from the event that caused a result, until the
@@ -2553,7 +2555,7 @@ typedef struct dlab_messaging_stream_processor_metrics {
     int64_t events_replayed;
     /* [0 .. 9e+15] Insertions and retractions that the sink applied a second time. */
     int64_t duplicates;
-    /* [s, 0 .. inf] Mean time from a crash until the job reads again. */
+    /* [s, 0 .. inf] Mean time from a crash until the job reads again; NaN if it never does. */
     double recovery_time;
     /* [byte, 0 .. inf] Mean size of the state that is restored after a crash. */
     double restored_bytes;
@@ -2562,7 +2564,7 @@ typedef struct dlab_messaging_stream_processor_metrics {
     /* First invariant that was violated. */
     int32_t broken;
 } dlab_messaging_stream_processor_metrics;
-_Static_assert(sizeof(dlab_messaging_stream_processor_metrics) == 344, "dlab_messaging_stream_processor_metrics");
+_Static_assert(sizeof(dlab_messaging_stream_processor_metrics) == 360, "dlab_messaging_stream_processor_metrics");
 typedef struct dlab_messaging_stream_processor_events_row {
     /* [s] When the event happened. */
     double event_time;

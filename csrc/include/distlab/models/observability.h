@@ -573,8 +573,8 @@ _Static_assert(sizeof(dlab_observability_log_pipeline_params) == 376, "dlab_obse
 typedef struct dlab_observability_log_pipeline_metrics {
     /* [0 .. 1] Share of the lines kept by the sampler that the agent reports as lost. */
     dlab_ratio lost_line_share;
-    /* [0 .. 1] Share of the lines kept during the incident that were lost. Those that still wait at the
-     * end (`lines_pending`) do not count as lost. */
+    /* [0 .. 1] Share of the lines kept during the incident that were lost. Those that wait for good
+     * (`lines_pending`) do not count as lost. */
     dlab_ratio incident_loss;
     /* [0 .. 1] Share of the lines that the sampler keeps. */
     dlab_ratio kept_line_share;
@@ -586,7 +586,8 @@ typedef struct dlab_observability_log_pipeline_metrics {
     dlab_ratio error_captured;
     /* [0 .. 1] Share of the requests of the rarest key that the sampler keeps whole. */
     dlab_ratio rare_key_kept;
-    /* [0 .. 1] Share of failed requests with no line missing through sampling, loss or drift. */
+    /* [0 .. 1] Share of failed requests with no line missing through sampling, loss, drift or a wait
+     * without an end. */
     dlab_ratio errors_found;
     /* [0 .. 1] Share of the delivered lines that the store rejects for their schema. */
     dlab_ratio parse_failures;
@@ -611,7 +612,7 @@ typedef struct dlab_observability_log_pipeline_metrics {
     int64_t lines_rotated;
     /* [0 .. 9e+15] Number of lines in chunks whose retries were used up. */
     int64_t lines_abandoned;
-    /* [0 .. 9e+15] Number of lines still in the buffer or unread at the end. */
+    /* [0 .. 9e+15] Number of lines that stay in the buffer or unread, because a crash has no end. */
     int64_t lines_pending;
     /* [0 .. 9e+15] Number of stored lines that arrived with personal data. */
     int64_t pii_planted;

@@ -1295,7 +1295,7 @@ typedef struct dlab_queueing_quantile_pipeline_params {
      * the whole run. */
     double scrape_interval;
     /* Whether a recorded latency longer than a client's interval between requests adds those that the
-     * client left out, as HdrHistogram does. For load=skipping. */
+     * client left out, as HdrHistogram does. */
     bool corrected;
     /* [s, 1e-09 .. 1e+06, inf: off] Latency objective (SLO). None: no objective. */
     double deadline;

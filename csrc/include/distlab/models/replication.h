@@ -813,7 +813,7 @@ typedef struct dlab_replication_leader_follower_store_params {
      * replayed. A follower that takes over or restarts does not wait. None: no delay. */
     double apply_delay;
     /* [s, 1e-06 .. 1e+06] Wait before a session repeats a request that was refused twice or more. It is at
-     * most a quarter of op_timeout. */
+     * most a quarter of op_timeout. The default is retry_timeout, or 0.1 s without one. */
     double retry_delay;
     /* [s, 0.001 .. 1e+06, 0: off] Time between a follower's attempts to connect, after a crash of the
      * leader or a cut has closed its connection. None: it is back as soon as the fault ends. */
@@ -864,7 +864,8 @@ typedef struct dlab_replication_leader_follower_store_params {
      * once. Otherwise each write has messages of its own. */
     bool batch_while_busy;
     /* Each session has its own connections, with the delay of those between servers, and its messages are
-     * as large as their values. Otherwise an application's sessions share them, with client_delay. */
+     * as large as their values. Otherwise an application's sessions share them, with client_delay. That is
+     * the default if a call sets client_delay. */
     bool own_connections;
 } dlab_replication_leader_follower_store_params;
 _Static_assert(sizeof(dlab_replication_leader_follower_store_params) == 1152, "dlab_replication_leader_follower_store_params");
@@ -1148,13 +1149,15 @@ enum {
     DLAB_REPLICATION_LEADERLESS_QUORUM_KV_BUG_CONTEXT_IGNORED = 5,
 };
 typedef struct dlab_replication_leaderless_quorum_kv_params {
-    /* [1 .. 64] Number of servers. Each stores some of the keys and coordinates operations. */
+    /* [1 .. 64] Number of servers. Each stores some of the keys and coordinates operations. The default
+     * grows to n, with sloppy to twice that, and to include every server named in faults. */
     int64_t nodes;
     /* [1 .. 16] Number of replicas of each key. */
     int64_t n;
-    /* [1 .. 16] Number of replicas whose replies a read waits for. */
+    /* [1 .. 16] Number of replicas whose replies a read waits for. The default is a majority of n. */
     int64_t r;
-    /* [1 .. 16] Number of replicas that must store a write before it is acknowledged. */
+    /* [1 .. 16] Number of replicas that must store a write before it is acknowledged. The default is a
+     * majority of n. */
     int64_t w;
     /* What a read does about replicas that returned an old value. none: nothing; async: it sends them the
      * new value after replying to the client; blocking: before, and waits until they have stored it. */
@@ -1181,7 +1184,8 @@ typedef struct dlab_replication_leaderless_quorum_kv_params {
     bool sloppy;
     /* [s, 1e-06 .. 1e+06, inf: off] Time after which a coordinator keeps a hint for a replica that does
      * not answer, or asks others. Without a failure_timeout, it also takes the replica for unavailable.
-     * Operations for which too few are left are refused at once. None: it waits. */
+     * Operations for which too few are left are refused at once. The default grows to five round trips.
+     * None: it waits. */
     double replica_timeout;
     /* [s, 0 .. 1e+06] How long after a replica has become unavailable hints are still kept for it: the
      * writes that it gets when it answers again. 0: no hints. */
@@ -1238,10 +1242,12 @@ typedef struct dlab_replication_leaderless_quorum_kv_params {
      * also after a refusal. A repeated write keeps its timestamp. None: it sends each operation once. */
     double retry_timeout;
     /* [s, 1e-06 .. 1e+06, inf: off] Silence after which a server takes another for unavailable. Until
-     * then, it accepts operations that need the other. None: one missed replica_timeout is enough. */
+     * then, it accepts operations that need the other. The default follows replica_timeout. None: one
+     * missed replica_timeout is enough. */
     double failure_timeout;
     /* [s, 1e-06 .. 1e+06, inf: off] Time between the heartbeats that each server sends to all others.
-     * None: a server notices silence only when one of its requests times out. */
+     * None: a server notices silence only when one of its requests times out. The default is 1 s if a call
+     * sets failure_timeout. */
     double heartbeat_interval;
     /* [0 .. 1000, inf: off] A coordinator measures the recent median latency of its peers. It asks
      * replicas in the order of the ring, unless that is slower than the order of latency by more than this
@@ -1783,7 +1789,8 @@ typedef struct dlab_replication_multi_leader_store_params {
     /* [1 .. 1e+06] Number of keys. */
     int64_t keys;
     /* [1 .. 10000, 0: off] Number of clients, spread over the sites. Each has at most one operation in
-     * progress. None: 60, or more if the rates need them, up to 10,000. */
+     * progress. None: 60, or more if the rates need them, up to 10,000. Without a rate, it brings a closed
+     * load. */
     int64_t clients;
     /* [1 .. 15] Number of sites that a partition cuts off. */
     int64_t cut_sites;
@@ -2107,7 +2114,8 @@ enum {
     DLAB_REPLICATION_MULTI_REGION_BUG_HALF_IS_A_MAJORITY = 3,
 };
 typedef struct dlab_replication_multi_region_params {
-    /* [1 .. 8, 0: off] Number of regions: the first rows of geography. None: all of them. */
+    /* [1 .. 8, 0: off] Number of regions: the first rows of geography. None: all that you give, or else
+     * three. */
     int64_t regions;
     /* Your regions: names, users and round trips. By default Virginia, Ireland, Tokyo, Sao Paulo, Sydney
      * and Oregon, with equally many users. */

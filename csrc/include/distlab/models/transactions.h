@@ -143,7 +143,7 @@ typedef struct dlab_transactions_atomic_commit_params {
     /* What goes wrong and when: rows of kind, time or rate, target and duration; none by default. */
     dlab_ref faults;
     /* [s, 1e-06 .. 1e+09, 0: off] Length of one interval of the series. None: a hundredth of the time in
-     * which transactions arrive, and at least a tenth of timeout. */
+     * which transactions arrive; for a single one, a tenth of timeout. */
     double interval;
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
@@ -523,6 +523,9 @@ typedef struct dlab_transactions_engine_metrics {
     dlab_ratio success_ratio;
     /* [0 .. 1] The same for long transactions. */
     dlab_ratio long_success_ratio;
+    /* [0 .. 1] Share of the transactions that never end, because of a pause without an end. Once all
+     * clients wait like this, it includes those that they cannot start. */
+    dlab_ratio unanswered;
     /* [0 .. 1] Share of the attempts that waited for a lock. */
     dlab_ratio wait_fraction;
     /* [0 .. 1] Share of the attempts that the database aborted. */
@@ -596,7 +599,7 @@ typedef struct dlab_transactions_engine_metrics {
     /* First invariant that was violated. */
     int32_t broken;
 } dlab_transactions_engine_metrics;
-_Static_assert(sizeof(dlab_transactions_engine_metrics) == 592, "dlab_transactions_engine_metrics");
+_Static_assert(sizeof(dlab_transactions_engine_metrics) == 608, "dlab_transactions_engine_metrics");
 typedef struct dlab_transactions_engine_history_row {
     /* [0 .. 9e+15] Number of the event: the start or end of an attempt. */
     int64_t event;
@@ -604,7 +607,7 @@ typedef struct dlab_transactions_engine_history_row {
     double time;
     /* [0 .. 9e+15] Client, from 1. Process 0 reads the final state. */
     int64_t process;
-    /* invoke: an attempt starts; ok: it has committed; fail: it was aborted. */
+    /* invoke: an attempt starts; ok: it has committed; fail: it was aborted; info: it never ended. */
     int32_t type;
     /* [0 .. 9e+15] Number of the step in its attempt. */
     int64_t step;
@@ -621,7 +624,7 @@ typedef struct dlab_transactions_engine_attempts_row {
     int64_t process;
     /* [s, 0 .. inf] Time of the first statement. */
     double start;
-    /* [s, 0 .. inf] Time of the commit or abort. */
+    /* [s, 0 .. inf] Time of the commit or abort, or else the end of the run. */
     double end;
     /* How the attempt ended. */
     int32_t outcome;
