@@ -1,12 +1,15 @@
-/* Which parameters apply at no point of a request, so that a page can hide their controls; and how long its
- * runs are. Nothing is run. */
+/* Which parameters apply at no point of a request, so that a page can hide their controls; how long its runs
+ * are; and which defaults a call in Python must state to repeat them. Nothing is run. */
 #include "page.h"
 
 #include <stdlib.h>
 #include <string.h>
 
+#include <distlab/component.h>
+
 #include "app/app.h"
 #include "engine/frame/condition.h"
+#include "engine/frame/dependent_defaults.h"
 #include "engine/frame/lengths.h"
 
 typedef struct survey {
@@ -17,26 +20,45 @@ typedef struct survey {
     dlab_condition condition;
     bool applies[DLAB_FIELDS_MAX];
     bool chosen[DLAB_FIELDS_MAX], must_name[DLAB_FIELDS_MAX];
-    double lengths[DLAB_FIELDS_MAX]; /* of the parameters that an exact request must name */
+    double lengths[DLAB_FIELDS_MAX];  /* of the parameters that an exact request must name */
+    bool must_state[DLAB_FIELDS_MAX]; /* the defaults that a call would not keep */
     bool derives_lengths;
     size_t valid; /* points so far */
     dlab_error err;
 } survey;
 
-/* Copy the point to `row` and settle its lengths there. `derived` gets the parameters that were written. */
+/* The call of a copy of the point in `row`. `derived` gets the parameters that are written there. */
+static dlab_call copy_call(survey *s, void *row, bool *derived)
+{
+    return (dlab_call){ .model = s->model,
+                        .params = &s->params,
+                        .rows = memcpy(row, s->row, s->model->params_size),
+                        .row_count = 1,
+                        .pool = dlab_tables_pool(&s->tables),
+                        .chosen = s->chosen,
+                        .catalogue = dlab_catalogue_with(NULL),
+                        .derived = derived };
+}
+
+/* Copy the point to `row` and settle its lengths there. */
 static int settle_copy(survey *s, void *row, bool keeps_lengths, bool *derived)
 {
     dlab_error why = { .code = DLAB_OK };
-    const dlab_call call = { .model = s->model,
-                             .params = &s->params,
-                             .rows = memcpy(row, s->row, s->model->params_size),
-                             .row_count = 1,
-                             .pool = dlab_tables_pool(&s->tables),
-                             .chosen = s->chosen,
-                             .catalogue = dlab_catalogue_with(NULL),
-                             .keeps_lengths = keeps_lengths,
-                             .derived = derived };
+    dlab_call call = copy_call(s, row, derived);
+    call.keeps_lengths = keeps_lengths;
     return dlab_lengths_settle(&call, &why);
+}
+
+/* Note the defaults that would follow other settings in a call; false if there are no more. */
+static bool note_dependent_defaults(survey *s)
+{
+    bool derived[DLAB_FIELDS_MAX] = { false }, has_noted = false;
+    dlab_error why = { .code = DLAB_OK };
+    const dlab_call call = copy_call(s, s->fitted, derived);
+    if (dlab_dependent_defaults_settle(&call, DLAB_READ_PATH_UNSTATED, &why)) return false;
+    for (int k = 0; k < s->params.count; k++)
+        if (derived[k] && !s->chosen[k]) s->chosen[k] = s->must_state[k] = has_noted = true;
+    return has_noted;
 }
 
 /* Note the lengths that a call would derive otherwise than the form has them; false if there are no more. */
@@ -69,6 +91,7 @@ static void visit_point(survey *s)
     dlab_memory memory = { .budget = DLAB_PAGE_MEMORY / 2 };
     dlab_error why = { .code = DLAB_OK };
     dlab_ready ready;
+    while (note_dependent_defaults(s)) continue;
     if (s->derives_lengths) note_derived_lengths(s);
     if (dlab_ready_open(&ready, s->model, &s->params, &pool, dlab_catalogue_with(NULL), &memory, &why) ==
             DLAB_OK &&
@@ -118,7 +141,7 @@ static void read_request(survey *s, char *at)
     if (!has_axis && s->err.code == DLAB_OK) visit_point(s);
 }
 
-/* The reply's first line has the unused parameters. Each further line has a length and its value. */
+/* The reply's first line has the unused parameters. The others are described in page.h. */
 int page_unused(void)
 {
     size_t size;
@@ -132,6 +155,8 @@ int page_unused(void)
         if (!s->applies[k]) dlab_append(&to, "%s ", s->params.names[k]);
     for (int k = 0; known && k < s->params.count; k++)
         if (s->must_name[k]) dlab_append(&to, "\n%s %.17g", s->params.names[k], s->lengths[k]);
+    for (int k = 0; known && k < s->params.count; k++)
+        if (s->must_state[k] && s->applies[k]) dlab_append(&to, "\n%s", s->params.names[k]);
     dlab_tables_free(&s->tables);
     free(s->row);
     free(s);

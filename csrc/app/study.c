@@ -339,6 +339,7 @@ static int settle_call(dlab_study *s, dlab_study_plan *p)
                              .chosen = p->chosen,
                              .catalogue = dlab_catalogue_with(s->sweep.models),
                              .switched = p->is_exact ? NULL : switched,
+                             .is_form = p->is_exact,
                              .keeps_lengths = p->keeps_lengths,
                              .derived = p->derived };
     return dlab_call_settle(&call, &s->err);

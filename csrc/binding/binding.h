@@ -100,6 +100,8 @@ PyObject *dlab_py_trace_schema(const struct dlab_trace_schema *schema);
 
 /* Append `item` to a list and release it. Returns 0, or -1 with an exception, also if `item` is NULL. */
 int dlab_py_append(PyObject *list, PyObject *item);
+/* Set a key of a dict and release the value; 0, or -1 with an exception. */
+int dlab_py_put(PyObject *dict, const char *key, PyObject *value);
 
 /* A Python list of those names in a NULL-terminated array whose bit in `mask` is set. */
 PyObject *dlab_py_names(const char *const *names, uint32_t mask);

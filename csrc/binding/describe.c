@@ -7,8 +7,6 @@
 #include <math.h>
 #include <string.h>
 
-#include <distlab/trace.h>
-
 #include "app/app.h"
 #include "engine/frame/condition.h"
 #include "engine/frame/frame.h"
@@ -41,8 +39,7 @@ int dlab_py_append(PyObject *list, PyObject *item)
     return result;
 }
 
-/* Set a key of a dict and release the value; 0, or -1 with an exception. */
-static int put(PyObject *dict, const char *key, PyObject *value)
+int dlab_py_put(PyObject *dict, const char *key, PyObject *value)
 {
     const int result = value == NULL ? -1 : PyDict_SetItemString(dict, key, value);
     Py_XDECREF(value);
@@ -122,14 +119,14 @@ static int put_numbers(PyObject *dict, const dlab_field *field)
 {
     PyObject *off = field->optional && field->type < DLAB_DISTRIBUTION ? number_of(field, field->off)
                                                                        : Py_NewRef(Py_None);
-    return put(dict, "off", off) < 0 ||
-                   put(dict, "min", number_of(field, field->is_queue ? 0 : field->min)) < 0 ||
-                   put(dict, "max", number_of(field, field->max)) < 0 ||
-                   put(dict, "low", number_of(field, field->low)) < 0 ||
-                   put(dict, "high", number_of(field, field->high)) < 0 ||
-                   put(dict, "scale",
-                       field->type == DLAB_HISTOGRAM ? PyFloat_FromDouble(field->scale)
-                                                     : Py_NewRef(Py_None)) < 0
+    return dlab_py_put(dict, "off", off) < 0 ||
+                   dlab_py_put(dict, "min", number_of(field, field->is_queue ? 0 : field->min)) < 0 ||
+                   dlab_py_put(dict, "max", number_of(field, field->max)) < 0 ||
+                   dlab_py_put(dict, "low", number_of(field, field->low)) < 0 ||
+                   dlab_py_put(dict, "high", number_of(field, field->high)) < 0 ||
+                   dlab_py_put(dict, "scale",
+                               field->type == DLAB_HISTOGRAM ? PyFloat_FromDouble(field->scale)
+                                                             : Py_NewRef(Py_None)) < 0
                ? -1
                : 0;
 }
@@ -145,32 +142,36 @@ PyObject *dlab_py_describe_field(dlab_py_state *state, const dlab_field *field, 
     const char *timing = timing_name(field->timing);
     PyObject *dict = PyDict_New();
     if (dict == NULL) return NULL;
-    if (put(dict, "name", text_or_none(field->name)) < 0 ||
-        put(dict, "unit", text_or_none(field->unit)) < 0 ||
-        put(dict, "display", text_or_none(field->display)) < 0 ||
-        put(dict, "doc", text_or_none(field->doc)) < 0 ||
-        put(dict, "decision", text_or_none(field->decision != NULL ? field->decision->name : NULL)) < 0 ||
-        put(dict, "group", text_or_none(field->group)) < 0 ||
-        put(dict, "type", PyUnicode_FromString(type_name(field))) < 0 ||
-        put(dict, "choices",
-            field->choices != NULL ? dlab_py_names(field->choices, UINT32_MAX) : Py_NewRef(Py_None)) < 0 ||
-        put(dict, "table", describe_table_of(state, field, depth)) < 0 ||
-        put(dict, "rows_of", text_or_none(names_rows(field) ? field->table->name : NULL)) < 0 ||
-        put(dict, "text", text_or_none(field->text)) < 0 ||
-        put(dict, "log_scale", PyBool_FromLong(field->log_scale)) < 0 ||
-        put(dict, "optional", PyBool_FromLong(field->optional)) < 0 ||
-        put(dict, "may_be_nan", PyBool_FromLong(field->may_be_nan)) < 0 ||
-        put(dict, "default", metric ? Py_NewRef(Py_None) : default_of(state, field)) < 0 ||
-        (field->label != NULL && put(dict, "label", text_or_none(field->label)) < 0) ||
-        (timing != NULL && put(dict, "timing", text_or_none(timing)) < 0) ||
-        (field->alias != NULL && put(dict, "alias", text_or_none(field->alias)) < 0) ||
-        (field->phrases != NULL && put(dict, "phrases", dlab_py_names(field->phrases, UINT32_MAX)) < 0) ||
-        (field->is_queue && put(dict, "is_queue", Py_NewRef(Py_True)) < 0) ||
-        (field->is_assumption && put(dict, "is_assumption", Py_NewRef(Py_True)) < 0) ||
-        (field->is_verdict && put(dict, "is_verdict", Py_NewRef(Py_True)) < 0) ||
-        (!metric && dlab_field_refuses_zero(field) && put(dict, "refuses_zero", Py_NewRef(Py_True)) < 0) ||
-        (field->shape_only && put(dict, "shape_only", Py_NewRef(Py_True)) < 0) ||
-        (holds_model(field) && put(dict, "holds_model", Py_NewRef(Py_True)) < 0) ||
+    if (dlab_py_put(dict, "name", text_or_none(field->name)) < 0 ||
+        dlab_py_put(dict, "unit", text_or_none(field->unit)) < 0 ||
+        dlab_py_put(dict, "display", text_or_none(field->display)) < 0 ||
+        dlab_py_put(dict, "doc", text_or_none(field->doc)) < 0 ||
+        dlab_py_put(dict, "decision", text_or_none(field->decision != NULL ? field->decision->name : NULL)) <
+            0 ||
+        dlab_py_put(dict, "group", text_or_none(field->group)) < 0 ||
+        dlab_py_put(dict, "type", PyUnicode_FromString(type_name(field))) < 0 ||
+        dlab_py_put(dict, "choices",
+                    field->choices != NULL ? dlab_py_names(field->choices, UINT32_MAX) : Py_NewRef(Py_None)) <
+            0 ||
+        dlab_py_put(dict, "table", describe_table_of(state, field, depth)) < 0 ||
+        dlab_py_put(dict, "rows_of", text_or_none(names_rows(field) ? field->table->name : NULL)) < 0 ||
+        dlab_py_put(dict, "text", text_or_none(field->text)) < 0 ||
+        dlab_py_put(dict, "log_scale", PyBool_FromLong(field->log_scale)) < 0 ||
+        dlab_py_put(dict, "optional", PyBool_FromLong(field->optional)) < 0 ||
+        dlab_py_put(dict, "may_be_nan", PyBool_FromLong(field->may_be_nan)) < 0 ||
+        dlab_py_put(dict, "default", metric ? Py_NewRef(Py_None) : default_of(state, field)) < 0 ||
+        (field->label != NULL && dlab_py_put(dict, "label", text_or_none(field->label)) < 0) ||
+        (timing != NULL && dlab_py_put(dict, "timing", text_or_none(timing)) < 0) ||
+        (field->alias != NULL && dlab_py_put(dict, "alias", text_or_none(field->alias)) < 0) ||
+        (field->phrases != NULL &&
+         dlab_py_put(dict, "phrases", dlab_py_names(field->phrases, UINT32_MAX)) < 0) ||
+        (field->is_queue && dlab_py_put(dict, "is_queue", Py_NewRef(Py_True)) < 0) ||
+        (field->is_assumption && dlab_py_put(dict, "is_assumption", Py_NewRef(Py_True)) < 0) ||
+        (field->is_verdict && dlab_py_put(dict, "is_verdict", Py_NewRef(Py_True)) < 0) ||
+        (!metric && dlab_field_refuses_zero(field) &&
+         dlab_py_put(dict, "refuses_zero", Py_NewRef(Py_True)) < 0) ||
+        (field->shape_only && dlab_py_put(dict, "shape_only", Py_NewRef(Py_True)) < 0) ||
+        (holds_model(field) && dlab_py_put(dict, "holds_model", Py_NewRef(Py_True)) < 0) ||
         put_numbers(dict, field) < 0)
         Py_CLEAR(dict);
     return dict;
@@ -243,10 +244,10 @@ static int put_condition(dlab_py_state *state, const dlab_model *model, const ch
     char text[DLAB_CONDITION_TEXT];
     dlab_appender to = dlab_appender_of(text, sizeof text);
     if (dlab_condition_open(&condition, model, name, &err))
-        return put(dict, "applies", dlab_py_raise(state, &err));
+        return dlab_py_put(dict, "applies", dlab_py_raise(state, &err));
     dlab_condition_describe(&condition, NULL, &to);
-    if (put(dict, "applies", text_or_none(to.length > 0 ? text : NULL)) < 0) return -1;
-    return put(dict, "applies_by_result", PyBool_FromLong(condition.needs_results));
+    if (dlab_py_put(dict, "applies", text_or_none(to.length > 0 ? text : NULL)) < 0) return -1;
+    return dlab_py_put(dict, "applies_by_result", PyBool_FromLong(condition.needs_results));
 }
 
 static PyObject *describe_params(dlab_py_state *state, const dlab_py_model_info *info)
@@ -265,7 +266,7 @@ static PyObject *describe_roles(const dlab_model *model)
     PyObject *dict = PyDict_New();
     for (size_t i = 0; dict != NULL && i < sizeof roles / sizeof roles[0]; i++) {
         const int k = dlab_model_output(model, roles[i], NULL);
-        if (k >= 0 && put(dict, roles[i], text_or_none(model->outputs[k].name)) < 0) Py_CLEAR(dict);
+        if (k >= 0 && dlab_py_put(dict, roles[i], text_or_none(model->outputs[k].name)) < 0) Py_CLEAR(dict);
     }
     return dict;
 }
@@ -284,12 +285,12 @@ static PyObject *describe_adapter(const dlab_adapter *adapter)
     if (adapter == NULL) Py_RETURN_NONE;
     PyObject *dict = PyDict_New();
     if (dict == NULL) return NULL;
-    if (put(dict, "replaced", split_names(adapter->replaced)) < 0 ||
-        put(dict, "replaced_by_calls", split_names(adapter->replaced_by_calls)) < 0 ||
-        put(dict, "unmeasured", split_names(adapter->unmeasured)) < 0 ||
-        put(dict, "dependent", split_names(adapter->dependent)) < 0 ||
-        put(dict, "takes_reads", PyBool_FromLong(adapter->takes_reads)) < 0 ||
-        put(dict, "makes_calls", PyBool_FromLong(adapter->makes_calls)) < 0)
+    if (dlab_py_put(dict, "replaced", split_names(adapter->replaced)) < 0 ||
+        dlab_py_put(dict, "replaced_by_calls", split_names(adapter->replaced_by_calls)) < 0 ||
+        dlab_py_put(dict, "unmeasured", split_names(adapter->unmeasured)) < 0 ||
+        dlab_py_put(dict, "dependent", split_names(adapter->dependent)) < 0 ||
+        dlab_py_put(dict, "takes_reads", PyBool_FromLong(adapter->takes_reads)) < 0 ||
+        dlab_py_put(dict, "makes_calls", PyBool_FromLong(adapter->makes_calls)) < 0)
         Py_CLEAR(dict);
     return dict;
 }
@@ -315,9 +316,9 @@ static PyObject *describe_guarantees(const dlab_model *model)
     const char *name;
     for (int k = 0; list != NULL && (name = dlab_guarantee_name(model, k)) != NULL; k++) {
         PyObject *dict = PyDict_New();
-        if (dict != NULL && (put(dict, "name", text_or_none(name)) < 0 ||
-                             put(dict, "needs", describe_conditions(model, name, false)) < 0 ||
-                             put(dict, "assumes", describe_conditions(model, name, true)) < 0))
+        if (dict != NULL && (dlab_py_put(dict, "name", text_or_none(name)) < 0 ||
+                             dlab_py_put(dict, "needs", describe_conditions(model, name, false)) < 0 ||
+                             dlab_py_put(dict, "assumes", describe_conditions(model, name, true)) < 0))
             Py_CLEAR(dict);
         if (dlab_py_append(list, dict) < 0) Py_CLEAR(list);
     }
@@ -385,8 +386,8 @@ static PyObject *describe_output(dlab_py_state *state, dlab_py_model_info *info,
     const dlab_py_view *view = has_metrics(table) ? dlab_py_view_of(state, info, table->name) : NULL;
     if (PyErr_Occurred()) return NULL;
     PyObject *dict = describe_table(state, table, info->outputs[k], 0);
-    if (dict != NULL && put(dict, "expanded", describe_columns(view)) < 0) Py_CLEAR(dict);
-    if (dict != NULL && table->events && put(dict, "events", Py_NewRef(Py_True)) < 0) Py_CLEAR(dict);
+    if (dict != NULL && dlab_py_put(dict, "expanded", describe_columns(view)) < 0) Py_CLEAR(dict);
+    if (dict != NULL && table->events && dlab_py_put(dict, "events", Py_NewRef(Py_True)) < 0) Py_CLEAR(dict);
     return dict;
 }
 
@@ -416,85 +417,37 @@ static PyObject *core_describe(PyObject *module, PyObject *args)
     PyObject *dict = info != NULL ? PyDict_New() : NULL;
     if (dict == NULL) return NULL;
     const dlab_model *model = info->model;
-    if (put(dict, "name", text_or_none(model->name)) < 0 ||
-        put(dict, "title", text_or_none(model->title)) < 0 ||
-        put(dict, "doc", text_or_none(model->doc)) < 0 ||
-        put(dict, "source", text_or_none(model->source)) < 0 ||
-        put(dict, "headline", text_or_none(dlab_model_headline(model))) < 0 ||
-        put(dict, "leaves_out", text_or_none(dlab_model_leaves_out(model))) < 0 ||
-        put(dict, "results_version", PyLong_FromUnsignedLong(model->results_version)) < 0 ||
-        put(dict, "exact", PyBool_FromLong(model->exact)) < 0 ||
-        put(dict, "params", describe_params(state, info)) < 0 ||
-        put(dict, "metrics", describe_layout(state, &info->metrics.layout, true, 0)) < 0 ||
-        put(dict, "outputs", describe_outputs(state, info)) < 0 ||
-        put(dict, "bugs", describe_bugs(model)) < 0 ||
-        put(dict, "guarantees", describe_guarantees(model)) < 0 ||
-        put(dict, "omissions", describe_omissions(model->omissions)) < 0 ||
-        put(dict, "columns", describe_columns(&info->metrics)) < 0 ||
-        put(dict, "theory_columns", dlab_py_names(model->theory_columns, UINT32_MAX)) < 0 ||
-        put(dict, "params_dtype", Py_NewRef((PyObject *)info->params_dtype)) < 0 ||
-        put(dict, "metrics_dtype", Py_NewRef((PyObject *)info->metrics.dtype)) < 0 ||
-        put(dict, "failures", text_or_none(model->failures)) < 0 ||
-        put(dict, "course", text_or_none(model->course)) < 0 ||
-        put(dict, "essentials", text_or_none(model->essentials)) < 0 ||
-        put(dict, "main_results", text_or_none(model->main_results)) < 0 ||
-        put(dict, "hosts_design", PyBool_FromLong(model->fit_design != NULL)) < 0 ||
-        put(dict, "summary", split_names(model->summary)) < 0 ||
-        put(dict, "bottleneck", split_names(model->bottleneck)) < 0 ||
-        put(dict, "lengths", describe_lengths(info)) < 0 ||
-        put(dict, "shared_words", dlab_py_describe_shared_words(state, info)) < 0 ||
-        put(dict, "roles", describe_roles(model)) < 0 ||
-        put(dict, "adapter", describe_adapter(dlab_model_adapter(model))) < 0)
+    if (dlab_py_put(dict, "name", text_or_none(model->name)) < 0 ||
+        dlab_py_put(dict, "title", text_or_none(model->title)) < 0 ||
+        dlab_py_put(dict, "doc", text_or_none(model->doc)) < 0 ||
+        dlab_py_put(dict, "source", text_or_none(model->source)) < 0 ||
+        dlab_py_put(dict, "headline", text_or_none(dlab_model_headline(model))) < 0 ||
+        dlab_py_put(dict, "leaves_out", text_or_none(dlab_model_leaves_out(model))) < 0 ||
+        dlab_py_put(dict, "results_version", PyLong_FromUnsignedLong(model->results_version)) < 0 ||
+        dlab_py_put(dict, "exact", PyBool_FromLong(model->exact)) < 0 ||
+        dlab_py_put(dict, "params", describe_params(state, info)) < 0 ||
+        dlab_py_put(dict, "metrics", describe_layout(state, &info->metrics.layout, true, 0)) < 0 ||
+        dlab_py_put(dict, "outputs", describe_outputs(state, info)) < 0 ||
+        dlab_py_put(dict, "bugs", describe_bugs(model)) < 0 ||
+        dlab_py_put(dict, "guarantees", describe_guarantees(model)) < 0 ||
+        dlab_py_put(dict, "omissions", describe_omissions(model->omissions)) < 0 ||
+        dlab_py_put(dict, "columns", describe_columns(&info->metrics)) < 0 ||
+        dlab_py_put(dict, "theory_columns", dlab_py_names(model->theory_columns, UINT32_MAX)) < 0 ||
+        dlab_py_put(dict, "params_dtype", Py_NewRef((PyObject *)info->params_dtype)) < 0 ||
+        dlab_py_put(dict, "metrics_dtype", Py_NewRef((PyObject *)info->metrics.dtype)) < 0 ||
+        dlab_py_put(dict, "failures", text_or_none(model->failures)) < 0 ||
+        dlab_py_put(dict, "course", text_or_none(model->course)) < 0 ||
+        dlab_py_put(dict, "essentials", text_or_none(model->essentials)) < 0 ||
+        dlab_py_put(dict, "main_results", text_or_none(model->main_results)) < 0 ||
+        dlab_py_put(dict, "hosts_design", PyBool_FromLong(model->fit_design != NULL)) < 0 ||
+        dlab_py_put(dict, "summary", split_names(model->summary)) < 0 ||
+        dlab_py_put(dict, "bottleneck", split_names(model->bottleneck)) < 0 ||
+        dlab_py_put(dict, "lengths", describe_lengths(info)) < 0 ||
+        dlab_py_put(dict, "shared_words", dlab_py_describe_shared_words(state, info)) < 0 ||
+        dlab_py_put(dict, "roles", describe_roles(model)) < 0 ||
+        dlab_py_put(dict, "adapter", describe_adapter(dlab_model_adapter(model))) < 0)
         Py_CLEAR(dict);
     return dict;
-}
-
-/* Decode a name as the lines of a trace do: invalid UTF-8 is replaced. */
-static PyObject *lenient_text(const char *text)
-{
-    if (text == NULL) Py_RETURN_NONE;
-    return PyUnicode_DecodeUTF8(text, (Py_ssize_t)strlen(text), "replace");
-}
-
-/* (name, name of a, name of b) of each label; a list that is NULL is empty. */
-static PyObject *labels_of(const dlab_label *labels)
-{
-    PyObject *list = PyList_New(0);
-    for (; list != NULL && labels != NULL && labels->name != NULL; labels++)
-        if (dlab_py_append(list, Py_BuildValue("(NNN)", lenient_text(labels->name), lenient_text(labels->a),
-                                               lenient_text(labels->b))) < 0)
-            Py_CLEAR(list);
-    return list;
-}
-
-PyObject *dlab_py_trace_schema(const dlab_trace_schema *schema)
-{
-    if (schema == NULL) Py_RETURN_NONE;
-    PyObject *dict = PyDict_New();
-    if (dict == NULL) return NULL;
-    if (put(dict, "types", dlab_py_names(dlab_trace_types, UINT32_MAX)) < 0 ||
-        put(dict, "drops", dlab_py_names(dlab_trace_drops, UINT32_MAX)) < 0 ||
-        put(dict, "keeps", dlab_py_names(dlab_trace_keeps, UINT32_MAX)) < 0 ||
-        put(dict, "faults", dlab_py_names(dlab_trace_faults, UINT32_MAX)) < 0 ||
-        put(dict, "statuses", dlab_py_names(dlab_trace_statuses, UINT32_MAX)) < 0 ||
-        put(dict, "messages", labels_of(schema->messages)) < 0 ||
-        put(dict, "timers", labels_of(schema->timers)) < 0 ||
-        put(dict, "requests", labels_of(schema->requests)) < 0 ||
-        put(dict, "applies", labels_of(schema->applies)) < 0 ||
-        put(dict, "notes", labels_of(schema->notes)) < 0 ||
-        put(dict, "states", labels_of(schema->states)) < 0 ||
-        put(dict, "roles", dlab_py_names(schema->roles, UINT32_MAX)) < 0 ||
-        put(dict, "invariants", dlab_py_names(schema->invariants, UINT32_MAX)) < 0)
-        Py_CLEAR(dict);
-    return dict;
-}
-
-static PyObject *core_trace_schema(PyObject *module, PyObject *args)
-{
-    const char *name;
-    if (!PyArg_ParseTuple(args, "s:trace_schema", &name)) return NULL;
-    const dlab_py_model_info *info = dlab_py_model_info_of(dlab_py_state_of(module), name);
-    return info != NULL ? dlab_py_trace_schema(info->model->trace) : NULL;
 }
 
 PyMethodDef dlab_py_describe_methods[] = {
@@ -513,11 +466,5 @@ PyMethodDef dlab_py_describe_methods[] = {
           "without cells) dtype; an output table also has expanded, its columns where some are metrics.\n"
           "A bug: name doc violation scope.  adapter: None, or replaced replaced_by_calls takes_reads "
           "makes_calls unmeasured dependent.") },
-    { "trace_schema", core_trace_schema, METH_VARARGS,
-      PyDoc_STR(
-          "trace_schema(model, /)\n--\n\n"
-          "Names behind the numbers of the output table \"trace\": types drops keeps faults statuses roles "
-          "invariants\n(lists of names), messages timers requests applies notes states (lists of (name, "
-          "name of a or None,\nname of b or None)). None: the model has no trace.") },
     { NULL, NULL, 0, NULL },
 };

@@ -1,8 +1,10 @@
-/* Traces that went through Python: lines of text and vector clocks of rows of the output table "trace".
+/* Traces in Python: the names, lines of text and vector clocks of rows of the output table "trace".
  *
  * Rows are read into records once, with the GIL held, and every number is checked on the way: the rest works
  * on memory that Python cannot change. */
 #include "binding/binding.h"
+
+#include <string.h>
 
 #include <distlab/trace.h>
 
@@ -205,7 +207,61 @@ static PyObject *core_trace_scene(PyObject *module, PyObject *args)
     return result;
 }
 
+/* Decode a name as the lines of a trace do: invalid UTF-8 is replaced. */
+static PyObject *lenient_text(const char *text)
+{
+    if (text == NULL) Py_RETURN_NONE;
+    return PyUnicode_DecodeUTF8(text, (Py_ssize_t)strlen(text), "replace");
+}
+
+/* (name, name of a, name of b) of each label; a list that is NULL is empty. */
+static PyObject *labels_of(const dlab_label *labels)
+{
+    PyObject *list = PyList_New(0);
+    for (; list != NULL && labels != NULL && labels->name != NULL; labels++)
+        if (dlab_py_append(list, Py_BuildValue("(NNN)", lenient_text(labels->name), lenient_text(labels->a),
+                                               lenient_text(labels->b))) < 0)
+            Py_CLEAR(list);
+    return list;
+}
+
+PyObject *dlab_py_trace_schema(const dlab_trace_schema *schema)
+{
+    if (schema == NULL) Py_RETURN_NONE;
+    PyObject *dict = PyDict_New();
+    if (dict == NULL) return NULL;
+    if (dlab_py_put(dict, "types", dlab_py_names(dlab_trace_types, UINT32_MAX)) < 0 ||
+        dlab_py_put(dict, "drops", dlab_py_names(dlab_trace_drops, UINT32_MAX)) < 0 ||
+        dlab_py_put(dict, "keeps", dlab_py_names(dlab_trace_keeps, UINT32_MAX)) < 0 ||
+        dlab_py_put(dict, "faults", dlab_py_names(dlab_trace_faults, UINT32_MAX)) < 0 ||
+        dlab_py_put(dict, "statuses", dlab_py_names(dlab_trace_statuses, UINT32_MAX)) < 0 ||
+        dlab_py_put(dict, "messages", labels_of(schema->messages)) < 0 ||
+        dlab_py_put(dict, "timers", labels_of(schema->timers)) < 0 ||
+        dlab_py_put(dict, "requests", labels_of(schema->requests)) < 0 ||
+        dlab_py_put(dict, "applies", labels_of(schema->applies)) < 0 ||
+        dlab_py_put(dict, "notes", labels_of(schema->notes)) < 0 ||
+        dlab_py_put(dict, "states", labels_of(schema->states)) < 0 ||
+        dlab_py_put(dict, "roles", dlab_py_names(schema->roles, UINT32_MAX)) < 0 ||
+        dlab_py_put(dict, "invariants", dlab_py_names(schema->invariants, UINT32_MAX)) < 0)
+        Py_CLEAR(dict);
+    return dict;
+}
+
+static PyObject *core_trace_schema(PyObject *module, PyObject *args)
+{
+    const char *name;
+    if (!PyArg_ParseTuple(args, "s:trace_schema", &name)) return NULL;
+    const dlab_py_model_info *info = dlab_py_model_info_of(dlab_py_state_of(module), name);
+    return info != NULL ? dlab_py_trace_schema(info->model->trace) : NULL;
+}
+
 PyMethodDef dlab_py_trace_methods[] = {
+    { "trace_schema", core_trace_schema, METH_VARARGS,
+      PyDoc_STR(
+          "trace_schema(model, /)\n--\n\n"
+          "Names behind the numbers of the output table \"trace\": types drops keeps faults statuses roles "
+          "invariants\n(lists of names), messages timers requests applies notes states (lists of (name, "
+          "name of a or None,\nname of b or None)). None: the model has no trace.") },
     { "trace_scene", core_trace_scene, METH_VARARGS,
       PyDoc_STR("trace_scene(rows, schema, scene, /)\n--\n\n"
                 "{\"scene\": bytes}: the recording of a trace for scene=(begin, end, rows_max, names).") },

@@ -52,7 +52,8 @@ static void close_load_of_clients(const dlab_call *call)
 
 int dlab_call_settle(const dlab_call *call, dlab_error *err)
 {
-    if (!call->keeps_lengths && dlab_dependent_defaults_settle(call, DLAB_READ_PATH_UNSTATED, err))
+    const bool keeps_defaults = call->is_form || call->keeps_lengths;
+    if (!keeps_defaults && dlab_dependent_defaults_settle(call, DLAB_READ_PATH_UNSTATED, err))
         return err->code;
     if (call->switched != NULL) close_load_of_clients(call);
     if (call->switched != NULL && dlab_mechanisms_settle(call, err)) return err->code;

@@ -21,6 +21,7 @@ typedef struct dlab_call {
     bool *switched;
     struct dlab_warnings *idle; /* takes the settings that can apply to no run; NULL: they are errors */
 
+    bool is_form;        /* the user saw each value but the lengths, so no default follows another setting */
     bool keeps_lengths;  /* the rows repeat earlier runs, or a host sets their lengths; see lengths.h */
     bool *derived;       /* for each parameter, whether it is a length that was written; may be NULL */
     const char **capped; /* gets the name of a default length that has reached its cap; may be NULL */

@@ -47,8 +47,9 @@ def list_to_state(model: Model, rows: Array, pool: Sequence[Array], names: Colle
 def list_free(model: Model, chosen: Collection[str]) -> list[str]:
     """Return the lengths and other numbers that a call with these parameters leaves to the core."""
     dependent = model.adapter.dependent if model.adapter else ()
-    names = (name for name in (*model._about.lengths, *dependent) if name in model.fields and name not in chosen)
-    return [name for name in names if model.field(name).type in ("double", "int") and are_derived(model)]
+    names = (name for name in (*model._about.lengths, *dependent) if name in model.fields)
+    free = (name for name in names if name not in chosen)
+    return [name for name in free if model.field(name).type in ("double", "int") and are_derived(model)]
 
 
 def derive_for_new_points(

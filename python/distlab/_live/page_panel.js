@@ -1,6 +1,7 @@
 /* A panel that simulates with the page's core, and shows a preview while a slow answer is pending. */
 
 import { Replaced, sweepRequest, table } from "./core.js";
+import { withDefaults } from "./entry.js";
 import { Panel } from "./panel.js";
 import { Preview, pointsOf, previewCurves, previewName } from "./preview.js";
 import { pythonLine } from "./results.js";
@@ -163,11 +164,12 @@ export class PagePanel extends Panel {
     /** @param {Setting} asked */
     const survey = (asked) => this.ask("unused", sweepRequest(asked, []));
     const own = await survey({ ...setting, x: undefined });
-    const { names } = setting.x ? await survey(this.axis.forCore(setting) ?? setting) : own;
+    const { names, stated } = setting.x ? await survey(this.axis.forCore(setting) ?? setting) : own;
     // The setting, and possibly the axis, may have changed while the core was answering.
     if (this.outdated) return "";
     if (names) this.hide(names);
     this.showLengths(own.lengths);
+    this.showCode(withDefaults(this.entry, setting, stated));
     if (this.view === "curve") return this.curveView(setting, texts);
     // A single run keeps these lengths, also if the reader adds faults to its scene.
     return this.settingView({ ...setting, set: { ...setting.set, ...own.lengths }, derives: false });

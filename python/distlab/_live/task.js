@@ -106,7 +106,8 @@ async function grade(core, entry, task, set) {
     const [row] = table(await core.ask("task", "sweep", goalsRequest(setting, goals), goals.length), columns);
     const verdict = jointVerdict(task.goals.map((goal, c) => taskVerdict(entry, goal, row[c])));
     if (verdict === "undecided" && reps !== HIDDEN_REPS.at(-1)) continue;
-    return taskOutcome(entry, task.goals, row, setting);
+    const { stated } = await core.ask("task", "unused", sweepRequest(setting, []));
+    return taskOutcome(entry, task.goals, row, withDefaults(entry, setting, stated));
   }
 }
 

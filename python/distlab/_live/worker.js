@@ -20,7 +20,8 @@ const done = (count) => {
 /** Read the lines "NAME VALUE" that follow the first line of a text. */
 const readLengths = (lines) => {
   const pairs = lines.split("\n").map((line) => line.split(" "));
-  return Object.fromEntries(pairs.slice(1).map(([name, value]) => [name, String(Number(value))]));
+  const lengths = pairs.slice(1).filter((words) => words.length === 2);
+  return Object.fromEntries(lengths.map(([name, value]) => [name, String(Number(value))]));
 };
 
 const answers = {
@@ -54,11 +55,13 @@ const answers = {
   },
   /**
    * The parameters that have no effect in a sweep; null if the core refuses its setting. Also the lengths
-   * that page.h describes.
+   * and the defaults to state that page.h describes.
    */
   unused() {
-    if (core.page_unused() < 0) return { names: null, lengths: {} };
-    return { names: text().split("\n")[0].split(" "), lengths: readLengths(text()) };
+    if (core.page_unused() < 0) return { names: null, lengths: {}, stated: [] };
+    const [names, ...lines] = text().split("\n");
+    const stated = lines.filter((line) => !line.includes(" "));
+    return { names: names.split(" "), lengths: readLengths(text()), stated };
   },
   check() {
     done(core.page_check());

@@ -157,8 +157,10 @@ def grade_together_and_apart(judge, name):
     return results
 
 
-@pytest.mark.parametrize(("name", "settings"), [("ABD", REGISTER | FAULTY), ("Monitor", WATCH)])
-def test_a_handed_in_class_makes_the_same_run_in_a_process_of_its_own(name, settings):
+@pytest.mark.parametrize(
+    ("name", "settings", "valid"), [("ABD", REGISTER | FAULTY, True), ("Monitor", WATCH, None)]
+)
+def test_a_handed_in_class_makes_the_same_run_in_a_process_of_its_own(name, settings, valid):
     def judge(node):
         class Wrapped(enclose(node)):
             def on_message(self, message):
@@ -169,7 +171,8 @@ def test_a_handed_in_class_makes_the_same_run_in_a_process_of_its_own(name, sett
         return run.valid, run["messages"], run["latency_mean"].hex(), run.nodes
 
     together, apart = grade_together_and_apart(judge, name)
-    assert together == apart and together[0]
+    assert together == apart
+    assert together[0] is valid  # a monitor has nothing that could be checked
 
 
 class Store(dl.Node):

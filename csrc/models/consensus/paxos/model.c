@@ -516,9 +516,8 @@ const dlab_model dlab_consensus_paxos = {
     .warn_all = warn,
     .steps = steps,
     .target = target,
-    .small =
-        "clients=1 keys=1 acceptors=3 operations=2 timeouts=0 batch_while_busy=false "
-        "protocol=single nodes=none processing=none fsync=none ordering=none read_fraction=0.5 op_timeout=2",
+    .small = "clients=1 keys=1 acceptors=3 operations=2 timeouts=0 batch_while_busy=false protocol=single "
+             "nodes=none processing=none fsync=none ordering=none read_fraction=0.5 op_timeout=2",
     .recipes = dlab_paxos_recipes,
     .adapter = &dlab_paxos_adapter,
     .load = { .rates = "client_rate", .when = "client_rate" },

@@ -436,8 +436,7 @@ static const dlab_adapter adapter = {
 
 static bool timers_suffice(const void *params_, const dlab_pool *pool)
 {
-    const params *p = params_;
-    return timers_allow_progress(p, pool);
+    return timers_allow_progress(params_, pool);
 }
 
 static bool margin_covers_drift(const void *params_, const dlab_pool *pool)

@@ -49,7 +49,7 @@ class Setting(NamedTuple):
             return {}
         try:
             plan = resolve(model, self.chosen, axes, check=False, exact=True)
-            touched = lengths.list_free(model, self.auto)
+            touched = [name for name in model.fields.names if name not in self.auto]
             rows, names = lengths.derive(plan.model, plan.rows, plan.pool, touched)
         except (TypeError, ValueError, KeyError):  # the sweep reports the mistake
             return {}

@@ -92,7 +92,7 @@ def given_range(model: Model, field: Field, given: Iterable[object]) -> Range | 
 
 
 def switch_on(model: Model, given: dict[str, Any], x: str | None) -> tuple[dict[str, Any], dict[str, Any]]:
-    """Return the settings, and the values at which the switches begin that they and the axis need.
+    """Return the settings, and the starts of the switches and defaults that follow from them and the axis.
 
     The controls state every parameter, so the sweeps of an explorer switch nothing on by themselves.
     """
@@ -106,7 +106,10 @@ def switch_on(model: Model, given: dict[str, Any], x: str | None) -> tuple[dict[
         return given, {}
     single_values = {name for name, value in given.items() if not params.is_axis(value)}
     tables = {name: table for name, table in find_switched_tables(plan).items() if name in single_values}
-    return given | tables, plan.switches
+    row = plan.rows.reshape(-1)[0]
+    dependent = (model.field(name) for name in plan.derived if name not in model._about.lengths)
+    starts = {field.name: params.decode(model, field, row, plan.pool) for field in dependent}
+    return given | tables, plan.switches | starts
 
 
 def with_parts(model: Model, given: Mapping[str, Any], x: str | None) -> tuple[list[Field], dict[str, Any]]:
