@@ -317,6 +317,13 @@ def _encode_phrases(texts: Sequence[str]) -> Cells:
     return encode_texts((_POLICY_HEAD.sub(r"\1", text) for text in texts), code)
 
 
+def _name_kept_defaults(model: Model, text: str, row: Array, pool: Pool) -> bytes:
+    """Return the names that a setup sets to their defaults, where that can change its runs."""
+    names = setup.list_kept_defaults(model, text, ())
+    changed = params.changed(model, row, pool, set(model.fields.names) - set(names)) if names else ()
+    return " ".join(sorted(name for name in names if name not in changed)).encode()
+
+
 def _encode_setups(texts: Sequence[str]) -> Cells:
     """Encode setups (a model with its parameters) by value, ignoring the order and spelling in the text."""
     words = np.zeros((len(texts), 2), WORD)
@@ -338,8 +345,12 @@ def _encode_setups(texts: Sequence[str]) -> Cells:
     for group in groups.values():
         positions = list(group)
         model, _, pool = setup.read(texts[positions[0]])
-        points = encode_points(model, np.frombuffer(b"".join(group.values()), model.params_dtype), pool)
-        words[positions] = hash_each(model.name.encode() + digest.tobytes() for digest in points.words)
+        rows = np.frombuffer(b"".join(group.values()), model.params_dtype)
+        points = encode_points(model, rows, pool)
+        words[positions] = hash_each(
+            model.name.encode() + digest.tobytes() + _name_kept_defaults(model, texts[position], row, pool)
+            for position, row, digest in zip(positions, rows, points.words, strict=True)
+        )
         code[positions] = f"model {model.name};"
         if points.code is not None:
             code[positions] += points.code

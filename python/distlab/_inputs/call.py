@@ -96,7 +96,7 @@ def _make_plan(model: Model, settings: _design.Settings, check: bool, exact: boo
     if check:
         _design.check_rows(model, rows, pool)
     plan = Plan(model, dims, rows, pool.arrays, bug, settings.given)
-    plan.is_exact = exact or len(parameters) == len(model.fields)  # as in dl.run(model, **run.params)
+    plan.is_exact = exact or _states_all(model, rows, parameters)
     plan.switched = settled.switched
     plan.given_pool = given_pool
     plan.idle = settled.idle
@@ -106,6 +106,11 @@ def _make_plan(model: Model, settings: _design.Settings, check: bool, exact: boo
     if check:
         plan.check_maps()
     return plan
+
+
+def _states_all(model: Model, rows: np.ndarray, parameters: Iterable[str]) -> bool:
+    """Whether a call is like ``dl.run(model, **run.params)``, which omits only what a shared word replaces."""
+    return model._list_replaced(rows).union(parameters).issuperset(model.fields.names)
 
 
 def state_exactly(model: Any, keywords: Mapping[str, Any]) -> dict[str, Any]:

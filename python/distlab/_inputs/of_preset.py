@@ -62,22 +62,21 @@ class Brought(str):
 
 
 class SetupText(str):
-    """Setup text that records its presets, and the parameters explicitly set to their defaults."""
+    """Setup text that records its presets."""
 
     presets: tuple[OfPreset, ...] = ()
-    defaults: str = ""
+    defaults: str = ""  # only in a pickle of 0.5.0 or earlier, whose text left out all defaults
 
 
-def with_presets(text: str, presets: Iterable[OfPreset], defaults: str = "") -> str:
-    """Return the setup as a `SetupText` with these presets and `defaults`, or unchanged if both are empty."""
+def with_presets(text: str, presets: Iterable[OfPreset]) -> str:
+    """Return the setup as a `SetupText` with these presets, or unchanged if there are none."""
     annotated = SetupText(text)
     annotated.presets = tuple(presets)
-    annotated.defaults = defaults
-    return annotated if annotated.presets or defaults else text
+    return annotated if annotated.presets else text
 
 
 def defaults_of(text: object) -> str:
-    """Return the changes by which a setup has set parameters to their defaults, such as "nodes=5"."""
+    """Return the changes that an old pickled setup holds beside its text, such as "nodes=5"."""
     return text.defaults if isinstance(text, SetupText) else ""
 
 

@@ -15,7 +15,7 @@ from distlab import _core
 from distlab._base.aliases import Array, JsonObject
 from distlab._base.checks import pieces
 from distlab._base.descriptors import Field
-from distlab._inputs import design, phrase, setup, setup_text
+from distlab._inputs import design, lengths, phrase, recipe, setup, setup_text
 from distlab._inputs.call import find_with
 from distlab._inputs.model import Model, find, models
 from distlab._stored import client_rate, releases
@@ -85,7 +85,22 @@ def restore_setup(text: str, release: str, place: str = ALONE, variations: Seque
 
     varied = [_parse(variation) or [] for variation in variations]
     restored = restore_settings(find(name), settings, release, read, place, varied)
+    if place in (ALONE, SUBJECT) and not releases.derives_lengths(release):
+        restored = restored + _list_old_lengths(read, restored, varied)
     return text if restored == settings else f"{name}({_write(restored)})"
+
+
+def _list_old_lengths(read: Reader, settings: Settings, variations: Sequence[Settings]) -> Settings:
+    """Return the default lengths that would be derived today, for the settings or for a variation."""
+    stated: dict[str, str] = {}
+    for variation in ([], *variations):
+        with suppress(*REFUSALS):
+            model, row, pool = read(settings + variation)
+            chosen = setup_text.parameters_in(f"({_write(settings + variation)})")
+            for name in lengths.list_to_state(model, row, pool, chosen):
+                if name in model._about.lengths:
+                    stated[name] = recipe.exact_text(model, model.field(name), row, pool)
+    return list(stated.items())
 
 
 def write_row(model: Model, values: Mapping[str, object]) -> Point:

@@ -207,6 +207,11 @@ def settings_switch_on(release: str) -> bool:
     return split_release(release) > split_release(UNSTAMPED)
 
 
+def derives_lengths(release: str) -> bool:
+    """Return whether the default lengths of a run followed from its settings in this release."""
+    return split_release(release) > split_release(UNSTAMPED)
+
+
 def read_stamp(stamp: str | None, what: str) -> str:
     """Return the release whose defaults a text has. `what` is the text's name in errors."""
     if not stamp:

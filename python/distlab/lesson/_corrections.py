@@ -81,7 +81,11 @@ CORRECTIONS: Mapping[str, Mapping[int, str]] = {
     "L03.05": {3: FORMER_RAFT + " " + FORMER_CLIENT_RATE},
     "L03.06": {3: FORMER_CLIENT_RATE},
     "L04.01": {
-        3: FORMER_LEADERLESS + " " + FORMER_FOLLOWERS + " " + FORMER_CLIENT_RATE
+        3: FORMER_LEADERLESS
+        + " "
+        + FORMER_FOLLOWERS
+        + " "
+        + FORMER_CLIENT_RATE
         + " A majority also no longer waits for the leader's disk, which moves one"
         " figure slightly, so the plot may not judge your guess. The answer is the same."
     },
@@ -117,7 +121,11 @@ CORRECTIONS: Mapping[str, Mapping[int, str]] = {
         3: former_defaults("transactions.saga", "step_failure=0.02", "`retries=3` in calls with a `watchdog`")
     },
     "L07.06": {
-        3: former_defaults("transactions.saga", "compensation_retries=3", "`retries=3` with a semantic lock")
+        3: former_defaults(
+            "transactions.saga",
+            "",
+            "`compensation_retries=3` where compensations fail, and `retries=3` with a semantic lock",
+        )
     },
     "L08.07": {3: FORMER_RAFT + " " + FORMER_CLIENT_RATE},
     "L09.03": {3: former_defaults("services.autoscaler", 'deadline="1s", min_replicas=2, max_replicas=100')},
@@ -131,7 +139,9 @@ CORRECTIONS: Mapping[str, Mapping[int, str]] = {
     "L10.10": {
         3: former_defaults("services.graph", 'timeout="1s", max_attempts=3, queue=128')
         + " Give `messaging.partitioned_log` `max_deliveries=5`, and `consensus.raft` `nodes=5`. "
-        + FORMER_FOLLOWERS + " " + FORMER_CLIENT_RATE
+        + FORMER_FOLLOWERS
+        + " "
+        + FORMER_CLIENT_RATE
     },
     "L11.05": {3: former_defaults("transactions.engine", "max_attempts=10")},
     "L12.08": {3: FORMER_FOLLOWERS},

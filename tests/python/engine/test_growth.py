@@ -112,8 +112,7 @@ def test_a_point_of_both_versions_is_joined_by_the_columns_that_both_have(tmp_pa
     path = sweep().save(tmp_path / "sweep.npz")
     become(2)
     old = dl.load(path)
-    with pytest.warns(dl.DistlabWarning, match="join"):
-        joined = dl.join(old, sweep(order=["last", "urgent"]))
+    joined = dl.join(old, sweep(order=["last", "urgent"]))
     assert joined.shape == (3, 2) and joined.unrecorded == old.unrecorded
     assert joined.tables["jobs"].dtype.names == old.tables["jobs"].dtype.names
     assert len(joined.tables["jobs"]) == 1.5 * len(old.tables["jobs"])

@@ -18,6 +18,7 @@ import pytest
 
 import distlab as dl
 from distlab._base.release import RELEASE
+from distlab._inputs import setup_text
 from distlab._outputs.design_parameters import fit_design
 from distlab._stored import releases
 
@@ -37,6 +38,7 @@ COMPUTED_ANEW = {
     ("0.2.0", "solve"): {"0.038", "0.064"},
     ("0.2.0", "kafka"): {"0.16", "4.78", "30.9"},
 }
+INNER_RUN = "pickles/inner_run.pickle"
 each_release = pytest.mark.parametrize("release", RELEASES)
 # Their models have a higher results_version than in 0.5.0.
 CORRECTED_SWEEPS = {"cluster", "components", "designs", "policy", "station"}
@@ -75,13 +77,14 @@ def is_result(content: Any) -> bool:
 
 
 def only_gained_old_defaults(loss: str) -> bool:
-    """Whether a stored setup of a graph differs only in that it now names the defaults of its release."""
-    texts = re.fullmatch(r".*?: '(services\.graph\(.*)' became '(.*)'", loss)
+    """Whether a stored setup differs only in that it now begins with the defaults of its release."""
+    texts = re.fullmatch(r".*?: '(\w+\.\w+\b.*)' became '(.*)'", loss)
     if texts is None:
         return False
-    then, now = texts.groups()
-    defaults = re.match(r"services\.graph\(((?:queue=128, )?(?:timeout=1, )?(?:max_attempts=3, )?)", now)
-    return defaults is not None and now.replace(defaults[1], "", 1) == then
+    (model, then), (model_now, now) = map(setup_text.split, texts.groups())
+    defaults = {f"{change.name}={change.before}" for change in releases.CHANGES if change.model == model}
+    gained = [change for change in now if change not in then]
+    return (model_now, now) == (model, (*gained, *then)) and {text for _, text in gained} <= defaults
 
 
 def list_losses(name: str, then: Any, now: Any) -> list[str]:
@@ -89,6 +92,8 @@ def list_losses(name: str, then: Any, now: Any) -> list[str]:
     losses = lost(then, as_json(now), name)
     # 0.5.0 showed None as "" in the sweep of a cluster that 0.4.0 had stored.
     losses = [line for line in losses if not re.fullmatch(r".*/cluster_of_0_4_0.*: '' became None", line)]
+    # 0.5.0 showed the default of a component's cold_start, which the graph had switched off.
+    losses = [line for line in losses if line != f"{INNER_RUN}/params/cold_start: True became False"]
     losses = [line for line in losses if not only_gained_old_defaults(line)]
     return [line for line in losses if name.endswith(".npz") or "_sha256" not in line]
 
@@ -144,6 +149,14 @@ def test_code_that_0_5_0_has_pickled_runs_again(stored: Path, name: str) -> None
     sweep = pickle.loads((stored / "0.5.0" / "pickles" / f"{name}.pickle").read_bytes())
     column = sweep.main_column
     assert sweep.replay(1, 1)[column] == sweep.array[column].reshape(-1, sweep.reps)[1, 1]
+
+
+def test_a_component_of_0_5_0_replays_with_the_parameters_that_it_shows(stored: Path) -> None:
+    inner = pickle.loads((stored / "0.5.0" / INNER_RUN).read_bytes())
+    assert (inner.params["cold_start"], inner.params["nodes"]) == (False, 5)
+    assert inner.replay().array.tobytes() == inner.array.tobytes()
+    graph = dl.load(stored / "0.5.0" / "results" / "component.npz")
+    assert dl.run(graph.model, **graph.params).fingerprint == graph.fingerprint
 
 
 def test_a_design_of_0_5_0_still_has_the_defaults_of_the_test_bed(stored: Path) -> None:
@@ -253,9 +266,22 @@ def test_a_killed_study_of_0_5_0_runs_only_what_it_lacks(stored: Path, name: str
     empty, *finished = sorted(folder.iterdir())
     empty.write_bytes(b"")
     batches = list(map(count_batches, finished))
-    assert str(study(checkpoint=folder)) == str(study())
+    # The fixture makes it reuse rows that lack a metric, which the next test shows that users never do.
+    answer, _, warning = str(study(checkpoint=folder)).partition("\nWarning: ")
+    assert answer == str(study()) and "did not record unanswered" in " ".join(warning.split())
     assert list(map(count_batches, finished)) == batches
     assert len(list(folder.glob("sweep-*"))) <= 1
+
+
+@pytest.mark.parametrize("name", release_calls.STUDIES)
+def test_a_study_of_0_5_0_repeats_the_rows_of_a_corrected_model(
+    stored: Path, name: str, tmp_path: Path
+) -> None:
+    pytest.importorskip("scipy")
+    study = release_calls.STUDIES[name]
+    folder = shutil.copytree(stored / "0.5.0" / "studies" / name, tmp_path / name)
+    answer, _, warning = str(study(checkpoint=folder)).partition("\nWarning: ")
+    assert answer == str(study()) and "outdated" in warning and "NaN" not in warning
 
 
 def count_batches(path: Path) -> int:
@@ -276,3 +302,9 @@ print([name for name in sys.modules if "._stored" in name])
 """
     done = subprocess.run([sys.executable, "-c", code, tmp_path], capture_output=True, text=True, check=True)
     assert done.stdout.strip() == "[]"
+
+
+def test_the_parameters_of_a_point_are_accepted_if_a_duration_has_replaced_its_jobs() -> None:
+    sweep = dl.sweep("services.graph", autoscaler=["none", "target"], min_replicas=2, duration=2, reps=1)
+    run = sweep.replay(0, 0)
+    assert "jobs" not in run.params and dl.run(run.model, **run.params).provenance == run.provenance

@@ -13,6 +13,7 @@ from distlab._base import curriculum, editions
 from distlab._grading import grades, handed_in, trusted_notebook
 from distlab.lesson import _record
 from handing_in import Copy, graded, rows_of
+from making import ROOT
 
 LEARNERS = {"ede": "0.2.0", "dora": "0.3.0", "cy": "0.4.0", "ada": "0.5.0", "bo": "0.5.0"}
 # Add a stored answer here when you change its task. Every other one keeps the grade that 0.5.0 gave it.
@@ -21,8 +22,10 @@ NOT_GRADED = {
     ("zoe", "L10.03 survivor"),
     ("zoe", "L15.06 dashboard"),
     ("dora", "L04.01 stores"),
+    ("ada", "L02.09 lease"),  # its grader now names two former defaults
 }
 CUTS = "01_fundamentals/06_network_partitions.ipynb"
+SPLIT_BRAIN = "02_consistency_models/09_split_brain_consistency.ipynb"
 
 
 @pytest.fixture(scope="module")
@@ -61,6 +64,15 @@ def test_an_unchanged_task_keeps_its_grade_and_a_guess_its_words(mixed_class, tm
             assert rows[learner][column] == before[learner][column]
     for learner, row in before.items():
         assert all(rows[learner][title] == words for title, words in row.items() if title.endswith(" guess"))
+
+
+def test_a_fresh_copy_grades_a_task_whose_grader_has_gained_former_defaults(tmp_path):
+    hand_ins = stored_lessons.read("hand_ins")
+    (tmp_path / "before.csv").write_bytes(hand_ins["grades.csv"])
+    (tmp_path / "in").mkdir()
+    (tmp_path / "in/ada.ipynb").write_bytes(hand_ins[f"0.5.0/ada/{SPLIT_BRAIN}"])
+    rows = graded(tmp_path / "in", "--lessons", str(ROOT / "notebooks" / SPLIT_BRAIN))
+    assert rows["ada"]["L02.09 lease"] == rows_of(tmp_path / "before.csv")["ada"]["L02.09 lease"]
 
 
 def test_every_answer_and_guess_is_listed(mixed_class):

@@ -143,7 +143,8 @@ def test_a_component_counts_by_value():
         return identify(GRAPH, topology={"db": f"consensus.raft({text})"}, **settings)
 
     (written,) = with_raft("nodes=7, election_timeout=250ms")
-    assert with_raft("election_timeout=0.25, loss=0, nodes=7") == [written]
+    assert with_raft("election_timeout=0.25, nodes=7") == [written]
+    assert with_raft("election_timeout=0.25, nodes=7, election_spread=0.15") != [written]  # a chosen default
     other, dotted = with_raft("election_timeout=0.25", **{"db.nodes": [3, 7]})
     assert other != dotted == written
 

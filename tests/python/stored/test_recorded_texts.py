@@ -9,7 +9,7 @@ import distlab as dl
 from distlab import _core
 from distlab._diagnostics.unused import unmet
 from distlab._engine.replay import run_recipe
-from distlab._inputs import phrase, recipe
+from distlab._inputs import lengths, phrase, recipe, setup
 from stored_texts import RECORDED, open_link, open_scene_link, recorder
 
 pytestmark = pytest.mark.filterwarnings("ignore::distlab.DistlabWarning")  # the runs are too short
@@ -26,6 +26,8 @@ CORRECTED = {
     "replication.causal_store": ("held_back", "visibility"),
     "transactions.atomic_commit": ("throughput", "in_doubt"),
 }
+# Lag now includes the writes that a follower had yet to apply at the end.
+TOLERANCES = {"replication.leader_follower_store": 0.002}
 
 
 def assert_same_result(run, recorded):
@@ -33,7 +35,7 @@ def assert_same_result(run, recorded):
     corrected = CORRECTED.get(run.model.name, ())
     then = {name: value for name, value in recorded["metrics"].items() if not name.startswith(corrected)}
     today = {name: float(run["verdict_code" if name == "verdict" else name]) for name in then}
-    assert today == pytest.approx(then)
+    assert today == pytest.approx(then, rel=TOLERANCES.get(run.model.name))
 
 
 @pytest.mark.parametrize("recorded", RECORDED["lines"], ids=lambda recorded: recorded["line"].split()[2])
@@ -50,9 +52,14 @@ def test_a_line_repeats_its_run(recorded):
 @pytest.mark.parametrize("recorded", RECORDED["links"], ids=lambda record: record["link"].split("&")[1][6:])
 def test_a_link_opens_its_setting(recorded):
     state = open_link(recorded["link"])
-    setup = f"{state['model']}({phrase.listed(state['set'])})"  # the core reads it, as in a page
+    # As in a page, the core reads the settings, and a link of this age keeps the default lengths.
+    model, row, pool = setup.read(f"{state['model']}({phrase.listed(state['set'])})")
+    kept = [
+        name for name in lengths.list_to_state(model, row, pool, state["set"]) if name in model._about.lengths
+    ]
+    settings = state["set"] | recipe.list_texts(model, row, pool, kept)
     key = _core.row_keys(int(state["seed"]), 1, 1, True).flat[0]
-    assert_same_result(dl.run_setup(setup, f"{key:x}"), recorded)
+    assert_same_result(dl.run_setup(f"{model.name}({phrase.listed(settings)})", f"{key:x}"), recorded)
 
 
 def test_a_link_keeps_its_task():

@@ -63,23 +63,18 @@ def make_text(design: Any) -> str:
     presets = of_preset.of_setup(design)
     if not (presets or of_preset.defaults_of(design)):
         return design
-    full_text = _write_in_full(design)
+    full_text = setup_text.rewritten(design, (), of_preset.defaults_of(design))
     # Without the preset's own values, only what the user has set wins over the test bed's defaults.
     replaced_changes = {change for origin in presets for change in _list_replaced_changes(origin.name)}
     replaced = [name for name, change in setup_text.split(full_text)[1] if change in replaced_changes]
     return of_preset.with_presets(setup_text.rewritten(full_text, replaced), presets)
 
 
-def _write_in_full(text: str) -> str:
-    """Return a setup that also lists the parameters that were set to their defaults."""
-    return setup_text.rewritten(text, (), of_preset.defaults_of(text))
-
-
 @cache
 def _list_replaced_changes(preset_name: str) -> tuple[str, ...]:
     """Return the changes of an untouched preset, such as "nodes=3", that any test bed overrides."""
     with notices.recording(silent=True):
-        text = _write_in_full(public("setup")(public("preset")(preset_name)))
+        text = public("setup")(public("preset")(preset_name))
     letters = phrase.rows(text)
     row = np.array(_core.defaults(TESTBED)).reshape(1)
     row[DESIGN] = (0, 0, len(letters))  # the only table of the pool

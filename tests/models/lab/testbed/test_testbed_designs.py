@@ -47,7 +47,7 @@ def test_a_preset_is_one_design(design):
 def test_a_chosen_default_is_not_stretched_and_is_another_experiment(tmp_path):
     """A round trip takes 80 ms, so a timeout that nobody set lasts 400 ms."""
     chosen = dl.setup(RAFT, election_timeout=DEFAULT_TIMEOUT)
-    assert chosen == dl.setup(RAFT) == "consensus.raft()"
+    assert chosen == "consensus.raft(election_timeout=0.15)"
     far = {"delay": "40ms", "checkpoint": tmp_path / "rows.db"}
     assert sweep(model=RAFT, **far)["failure_timeout"] == pytest.approx(0.4)
     first = sweep(model=chosen, **far)
