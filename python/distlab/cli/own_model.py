@@ -93,6 +93,8 @@ class Loaded(NamedTuple):
         ends = [end for end in pieces(text, ":") if end not in ("log", "linear")]
         parts = ends[:2] if len(ends) > 1 else parts
         values = [WORDS.get(part.lower(), recipe.read_literal(part)) for part in parts]
+        if len(ends) > 1 and isinstance(default, float):  # whole ends do not make it a range of integers
+            values.append(default)
         if isinstance(default, (int, float)):  # the core reads "5%", and refuses text that is no number
             return [value for value in values if not isinstance(value, str)]
         return values
