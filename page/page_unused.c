@@ -55,7 +55,9 @@ static bool note_dependent_defaults(survey *s)
     bool derived[DLAB_FIELDS_MAX] = { false }, has_noted = false;
     dlab_error why = { .code = DLAB_OK };
     const dlab_call call = copy_call(s, s->fitted, derived);
-    if (dlab_dependent_defaults_settle(&call, DLAB_READ_PATH_UNSTATED, &why)) return false;
+    if (dlab_dependent_defaults_settle(&call, DLAB_READ_PATH_UNSTATED, &why) ||
+        dlab_product_values_settle(&call, &why))
+        return false;
     for (int k = 0; k < s->params.count; k++)
         if (derived[k] && !s->chosen[k]) s->chosen[k] = s->must_state[k] = has_noted = true;
     return has_noted;

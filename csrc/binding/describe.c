@@ -288,7 +288,6 @@ static PyObject *describe_adapter(const dlab_adapter *adapter)
     if (dlab_py_put(dict, "replaced", split_names(adapter->replaced)) < 0 ||
         dlab_py_put(dict, "replaced_by_calls", split_names(adapter->replaced_by_calls)) < 0 ||
         dlab_py_put(dict, "unmeasured", split_names(adapter->unmeasured)) < 0 ||
-        dlab_py_put(dict, "dependent", split_names(adapter->dependent)) < 0 ||
         dlab_py_put(dict, "takes_reads", PyBool_FromLong(adapter->takes_reads)) < 0 ||
         dlab_py_put(dict, "makes_calls", PyBool_FromLong(adapter->makes_calls)) < 0)
         Py_CLEAR(dict);
@@ -408,6 +407,17 @@ static PyObject *describe_lengths(const dlab_py_model_info *info)
     return dlab_py_names(names, UINT32_MAX);
 }
 
+/* The names of the parameters whose defaults follow from other settings. */
+static PyObject *describe_dependent(const dlab_model *model)
+{
+    const dlab_adapter *adapter = dlab_model_adapter(model);
+    PyObject *list = split_names(adapter != NULL ? adapter->dependent : NULL);
+    const dlab_product_value *brought = model->product_values;
+    for (; list != NULL && brought != NULL && brought->name != NULL; brought++)
+        if (dlab_py_append(list, PyUnicode_FromString(brought->name)) < 0) Py_CLEAR(list);
+    return list;
+}
+
 static PyObject *core_describe(PyObject *module, PyObject *args)
 {
     dlab_py_state *state = dlab_py_state_of(module);
@@ -443,6 +453,7 @@ static PyObject *core_describe(PyObject *module, PyObject *args)
         dlab_py_put(dict, "summary", split_names(model->summary)) < 0 ||
         dlab_py_put(dict, "bottleneck", split_names(model->bottleneck)) < 0 ||
         dlab_py_put(dict, "lengths", describe_lengths(info)) < 0 ||
+        dlab_py_put(dict, "dependent", describe_dependent(model)) < 0 ||
         dlab_py_put(dict, "shared_words", dlab_py_describe_shared_words(state, info)) < 0 ||
         dlab_py_put(dict, "roles", describe_roles(model)) < 0 ||
         dlab_py_put(dict, "adapter", describe_adapter(dlab_model_adapter(model))) < 0)
@@ -465,6 +476,6 @@ PyMethodDef dlab_py_describe_methods[] = {
           "row\n"
           "without cells) dtype; an output table also has expanded, its columns where some are metrics.\n"
           "A bug: name doc violation scope.  adapter: None, or replaced replaced_by_calls takes_reads "
-          "makes_calls unmeasured dependent.") },
+          "makes_calls unmeasured.") },
     { NULL, NULL, 0, NULL },
 };

@@ -166,6 +166,7 @@ def test_describe_has_every_key():
             "summary",
             "bottleneck",
             "lengths",
+            "dependent",
             "shared_words",
             "roles",
             "adapter",

@@ -43,7 +43,7 @@ def former_defaults() -> Iterator[None]:
     def settle_without_dependent(model, rows, *args, **options):
         before = rows.copy()
         settled = settle(model, rows, *args, **options)
-        dependent = set(model.adapter.dependent if model.name in FORMER else ())
+        dependent = set(model._about.dependent if model.name in FORMER else ())
         if "failure_timeout" in dependent:  # such a timeout has always come with heartbeats
             dependent.remove("heartbeat_interval")
         for name in dependent & set(settled.derived):

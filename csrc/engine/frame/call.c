@@ -57,5 +57,6 @@ int dlab_call_settle(const dlab_call *call, dlab_error *err)
         return err->code;
     if (call->switched != NULL) close_load_of_clients(call);
     if (call->switched != NULL && dlab_mechanisms_settle(call, err)) return err->code;
+    if (!keeps_defaults && dlab_product_values_settle(call, err)) return err->code;
     return dlab_lengths_settle(call, err);
 }

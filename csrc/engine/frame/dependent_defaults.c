@@ -7,6 +7,8 @@
 
 #include "engine/containers/text.h"
 #include "engine/frame/condition.h"
+#include "engine/frame/length_warnings.h"
+#include "engine/frame/mechanisms.h"
 
 typedef struct survey {
     const dlab_call *call;
@@ -43,10 +45,46 @@ static void settle_row(survey *s, char *row)
     }
 }
 
-int dlab_dependent_defaults_settle(const dlab_call *call, int32_t read_path, dlab_error *err)
+/* Would a chosen setting lose its effect if the prepared row became s->settled? */
+static bool disables_setting(const survey *s)
 {
-    const dlab_adapter *adapter = dlab_model_adapter(call->model);
-    if (adapter == NULL || adapter->dependent == NULL || adapter->set_dependent == NULL) return DLAB_OK;
+    const dlab_call *call = s->call;
+    const dlab_situation before = { .params = s->ready.row,
+                                    .pool = &s->ready.pool,
+                                    .expects_triggers = true };
+    const dlab_situation after = { .params = s->settled, .pool = &s->ready.pool, .expects_triggers = true };
+    for (int k = 0; k < call->params->count; k++) {
+        const char *name = call->params->names[k];
+        if (call->chosen[k] && dlab_value_is_on(&call->params->fields[k], before.params, before.pool) &&
+            dlab_parameter_applies(call->model, &before, name) &&
+            !dlab_parameter_applies(call->model, &after, name))
+            return true;
+    }
+    return false;
+}
+
+static void bring_product_values(survey *s, char *row)
+{
+    const dlab_call *call = s->call;
+    const dlab_field *fields = call->params->fields;
+    for (const dlab_product_value *brought = call->model->product_values; brought->name != NULL; brought++) {
+        const dlab_field *product = &fields[dlab_layout_number(call->params, brought->parameter)];
+        const int k = dlab_layout_number(call->params, brought->name);
+        if (dlab_field_number(product, row) != brought->product) continue;
+        if (call->chosen[k] || !dlab_field_is_default(&fields[k], row)) continue;
+        dlab_error invalid = { .code = DLAB_OK };
+        if (dlab_ready_row(&s->ready, row, call->watch, &invalid)) return;
+        memcpy(s->settled, s->ready.row, call->model->params_size);
+        if (dlab_field_set_number(&fields[k], s->settled, brought->value, NULL) || disables_setting(s))
+            continue;
+        dlab_field_copy(&fields[k], row, &fields[k], s->settled);
+        if (call->derived != NULL) call->derived[k] = true;
+    }
+}
+
+static int visit_rows(const dlab_call *call, int32_t read_path, void (*visit)(survey *, char *row),
+                      dlab_error *err)
+{
     dlab_model unchecked = *call->model; /* a row can be invalid until it has these defaults */
     unchecked.check = NULL;
     dlab_memory memory = { .budget = (size_t)1 << 30 };
@@ -54,7 +92,7 @@ int dlab_dependent_defaults_settle(const dlab_call *call, int32_t read_path, dla
     survey *s = dlab_arena_alloc(&arena, 1, sizeof *s, err);
     if (s == NULL) return err->code;
     s->call = call;
-    s->adapter = adapter;
+    s->adapter = dlab_model_adapter(call->model);
     s->read_path = read_path;
     s->settled = dlab_arena_alloc(&arena, 1, unchecked.params_size, err);
     if (s->settled != NULL)
@@ -62,9 +100,22 @@ int dlab_dependent_defaults_settle(const dlab_call *call, int32_t read_path, dla
                               err);
     for (size_t k = 0; k < call->row_count && err->code == DLAB_OK; k++) {
         if (call->watch != NULL && dlab_must_stop(call->watch)) (void)dlab_fail(err, DLAB_ESTOP, "stopped");
-        else settle_row(s, (char *)call->rows + k * unchecked.params_size);
+        else visit(s, (char *)call->rows + k * unchecked.params_size);
     }
     dlab_ready_close(&s->ready);
     dlab_arena_free(&arena);
     return err->code;
+}
+
+int dlab_dependent_defaults_settle(const dlab_call *call, int32_t read_path, dlab_error *err)
+{
+    const dlab_adapter *adapter = dlab_model_adapter(call->model);
+    if (adapter == NULL || adapter->dependent == NULL || adapter->set_dependent == NULL) return DLAB_OK;
+    return visit_rows(call, read_path, settle_row, err);
+}
+
+int dlab_product_values_settle(const dlab_call *call, dlab_error *err)
+{
+    if (call->model->product_values == NULL) return DLAB_OK;
+    return visit_rows(call, DLAB_READ_PATH_UNSTATED, bring_product_values, err);
 }

@@ -232,36 +232,6 @@ static void settle_parameters(survey *s)
     for (int k = 0; k < call->params->count; k++) report_idle(s, &s->settings[k]);
 }
 
-/* --- Products */
-
-/* Does every point name the product, and keep the effect of all its settings with this value? */
-static bool can_take_value(survey *s, const dlab_product_value *brought, int product, int k)
-{
-    const dlab_call *call = s->call;
-    const dlab_field *fields = call->params->fields;
-    if (!call->chosen[product] || call->switched[k] || begin_pass(s)) return false;
-    for (size_t point = 0; point < call->row_count; point++) {
-        if (dlab_field_number(&fields[product], row_at(call, point)) != brought->product) return false;
-        if (!prepare_point(s, point)) continue;
-        begin_trial(s, point);
-        if (s->trial.is_fixed[k]) return false;
-        if (dlab_field_set_number(&fields[k], s->trial.row, brought->value, s->err)) return false;
-        if (find_disabled_setting(s, point) != NULL) return false;
-    }
-    return call->row_count > 0 && !call->chosen[k];
-}
-
-static void bring_product_value(survey *s, const dlab_product_value *brought)
-{
-    const dlab_call *call = s->call;
-    const int product = dlab_layout_number(call->params, brought->parameter);
-    const int k = dlab_layout_number(call->params, brought->name);
-    if (product < 0 || k < 0 || !can_take_value(s, brought, product, k)) return;
-    for (size_t point = 0; point < call->row_count; point++)
-        (void)dlab_field_set_number(&call->params->fields[k], row_at(call, point), brought->value, s->err);
-    call->switched[k] = true;
-}
-
 /* --- Cells. A column that inherits from a parameter has that parameter's condition, for its own row. */
 
 typedef struct table_survey {
@@ -450,9 +420,6 @@ int dlab_mechanisms_settle(const dlab_call *call, dlab_error *err)
     for (int k = 0; k < call->params->count && err->code == DLAB_OK; k++)
         has_condition |= call->chosen[k] && condition_of(&s, k) != NULL;
     if (has_condition) settle_parameters(&s);
-    const dlab_product_value *brought = call->model->product_values;
-    for (; brought != NULL && brought->name != NULL && err->code == DLAB_OK; brought++)
-        bring_product_value(&s, brought);
     for (int k = 0; k < call->params->count && err->code == DLAB_OK; k++)
         if (call->chosen[k] && call->params->fields[k].type == DLAB_TABLE)
             settle_cells(&s, &call->params->fields[k]);

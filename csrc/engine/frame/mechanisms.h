@@ -2,9 +2,7 @@
  *
  * A parameter applies under a condition, such as "limiter != none" for `rate_limit`. If a call sets the
  * parameter and leaves out the switch, the switch is turned on at all points of the call. If that is not
- * possible, and the setting can apply at no point, the setting is idle.
- *
- * A parameter that names a product likewise brings the product's values. */
+ * possible, and the setting can apply at no point, the setting is idle. */
 #ifndef DISTLAB_FRAME_MECHANISMS_H
 #define DISTLAB_FRAME_MECHANISMS_H
 #include "engine/frame/call.h"

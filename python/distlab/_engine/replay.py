@@ -138,7 +138,7 @@ def run_setup(
         if not isinstance(text, str):
             raise TypeError(f"{name} must be text, not {short(text)}")
     model, row, pool = read_setup(setup)
-    if model.adapter and model.adapter.dependent:  # the row is as written, without the defaults that follow
+    if model._about.dependent:  # the row is as written, without the defaults that follow
         chosen = dotted.parameters(model, setup_text.parameters_in(setup))
         row, _ = lengths.derive(model, row, pool, chosen)
     return run_row(

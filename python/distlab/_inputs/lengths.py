@@ -45,11 +45,9 @@ def list_to_state(model: Model, rows: Array, pool: Sequence[Array], names: Colle
 
 
 def list_free(model: Model, chosen: Collection[str]) -> list[str]:
-    """Return the lengths and other numbers that a call with these parameters leaves to the core."""
-    dependent = model.adapter.dependent if model.adapter else ()
-    names = (name for name in (*model._about.lengths, *dependent) if name in model.fields)
-    free = (name for name in names if name not in chosen)
-    return [name for name in free if model.field(name).type in ("double", "int") and are_derived(model)]
+    """Return the lengths and dependent defaults that a call with these parameters leaves to the core."""
+    names = (*model._about.lengths, *model._about.dependent) if are_derived(model) else ()
+    return [name for name in names if name in model.fields and name not in chosen]
 
 
 def derive_for_new_points(
@@ -67,5 +65,5 @@ def derive_for_new_points(
 
 
 def list_varying(model: Model, rows: Array) -> list[str]:
-    """Return the lengths that differ between these rows."""
+    """Return the lengths and dependent defaults that differ between these rows."""
     return [name for name in list_free(model, ()) if (rows[name] != rows[name].flat[:1]).any()]

@@ -153,7 +153,8 @@ def test_the_chart_of_a_storm_spans_the_run_and_agrees_with_its_table():
     scene = run.show()
     times, rates = notes(scene._take.recording, "@chart:rate:sum::answered")
     goodput = run.tables["load"]["goodput"]
-    assert times[-1] == 60 and rates[1:].tolist() == goodput["num"][:60].tolist()
+    # The table ends with the arrivals, and the chart goes on until the last request has timed out.
+    assert times[-1] == 60 and rates[1:].tolist() == [*goodput["num"].tolist(), 0]
     still = scene.still("stuck").svg
     assert {"the whole run", "60 s", "100", "200", "300"} <= set(re.findall(r">([^<]+)</text>", still))
     assert "stretched" not in still

@@ -364,12 +364,13 @@ enum {
 };
 typedef struct dlab_transactions_engine_params {
     /* How transactions are kept apart. none: no locks; read_uncommitted: only writes lock; read_committed:
-     * each statement also reads committed data; repeatable_read: reads lock the rows they find; snapshot:
-     * reads see the state at the first statement. The others are serializable. ssi: snapshots, with an
-     * abort at two read-write conflicts in a row; two_phase_locking: reads lock rows and gaps; optimistic:
-     * reads are validated at the commit; timestamp_order: an operation that comes after a conflicting one
-     * with a later timestamp aborts. snapshot and ssi keep their levels only if timestamps follow the
-     * order of events, which wrong clocks do not. */
+     * each statement also reads committed data; repeatable_read: reads lock the rows they find; snapshot,
+     * the REPEATABLE READ of PostgreSQL and InnoDB: reads see the state at the first statement. The others
+     * are serializable. ssi: snapshots, with an abort at two read-write conflicts in a row;
+     * two_phase_locking: reads lock rows and gaps; optimistic: reads are validated at the commit;
+     * timestamp_order: an operation that comes after a conflicting one with a later timestamp aborts.
+     * snapshot and ssi keep their levels only if timestamps follow the order of events, which wrong clocks
+     * do not. */
     int32_t isolation;
     /* What happens when a snapshot transaction writes a row that has changed since its snapshot.
      * first_updater: it waits for the lock, then aborts; first_committer: it takes no locks and aborts at
@@ -475,7 +476,8 @@ typedef struct dlab_transactions_engine_params {
     int32_t interleave;
     /* What happens to the shards, from 0. crash: attempts that use the shard abort, also those of the
      * clients that it coordinates; isolate: attempts between it and other shards abort; pause: statements
-     * wait; slow and disk_slow: they take longer. */
+     * wait; slow and disk_slow: they take longer. A client whose transaction has failed in this way waits
+     * as long as its statements would have taken. */
     dlab_ref faults;
     /* [s, 1e-06 .. 1e+09] Length of one interval of the series. */
     double interval;

@@ -173,6 +173,15 @@ static __attribute__((noinline)) int64_t ask_policy(simulation *s, uint32_t k)
     return dlab_retry_call_ask(s->retries, k, &inputs, &s->clients[k].timing);
 }
 
+/* A shard that is down refuses at once. The client then spends the time that its statements would have taken;
+ * otherwise one instant of a crash would use up all transactions of the run. */
+static int64_t time_to_give_up(simulation *s, uint32_t k)
+{
+    if (dlab_db_attempt_of(s->db, k)->end != DB_UNAVAILABLE) return 0;
+    const int64_t statements = s->clients[k].is_long ? s->p->long_ops : s->p->ops;
+    return dlab_ns((double)statements * dlab_distribution_mean(&s->p->service, s->db->ctx->pool));
+}
+
 static void finish(simulation *s, uint32_t k)
 {
     client *c = &s->clients[k];
@@ -197,7 +206,7 @@ static void finish(simulation *s, uint32_t k)
     dlab_ratio_add(&s->sample.latency, dlab_seconds(s->db->now - c->began), committed);
     s->last_end = s->db->now;
     c->tries = 0;
-    schedule(s, k, START, dlab_sample_ns(&s->think, &c->timing));
+    schedule(s, k, START, dlab_later(time_to_give_up(s, k), dlab_sample_ns(&s->think, &c->timing)));
 }
 
 /* When the client's wait times out. MySQL looks for such waits once a second (lock_wait_timeout_thread). It

@@ -8,7 +8,8 @@ const dlab_field dlab_db_fields[] = {
        .doc =
            "How transactions are kept apart. none: no locks; read_uncommitted: only writes lock; "
            "read_committed: each statement also reads committed data; repeatable_read: reads lock the rows "
-           "they find; snapshot: reads see the state at the first statement. The others are serializable. "
+           "they find; snapshot, the REPEATABLE READ of PostgreSQL and InnoDB: reads see the state at the "
+           "first statement. The others are serializable. "
            "ssi: snapshots, with an abort at two read-write conflicts in a row; two_phase_locking: reads "
            "lock rows and gaps; optimistic: reads are validated at the commit; timestamp_order: an "
            "operation that comes after a conflicting one with a later timestamp aborts. snapshot and ssi "

@@ -63,7 +63,8 @@ static const dlab_field param_fields[] = {
                .doc =
                    "What happens to the shards, from 0. crash: attempts that use the shard abort, also those "
                    "of the clients that it coordinates; isolate: attempts between it and other shards "
-                   "abort; pause: statements wait; slow and disk_slow: they take longer."),
+                   "abort; pause: statements wait; slow and disk_slow: they take longer. A client whose "
+                   "transaction has failed in this way waits as long as its statements would have taken."),
     DLAB_FIELD(params, interval, DLAB_INTERVAL, .dflt = 0.005, .low = 0.001, .high = 1, .group = "Series"),
     DLAB_BUG_FIELD,
     DLAB_GROUP(params, product, dlab_db_product_fields),

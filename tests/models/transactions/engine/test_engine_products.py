@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import random
+import re
 from typing import Any
 
 import pytest
@@ -243,9 +244,23 @@ def test_postgresql_loses_an_update_at_its_default_level() -> None:
     [
         ({"system": "postgresql", "page_rows": 2}, "snapshot"),
         ({"system": "postgresql", "row_bytes": 64}, "ssi"),
-        ({"system": ["postgresql", "mysql"]}, "snapshot"),
+        ({"system": "postgresql", "backoff": "1ms"}, "read_committed"),
         ({"system": "postgresql", "keys": [10, 20]}, "read_committed"),
     ],
 )
 def test_a_product_leaves_the_level_that_a_call_needs(settings: dict[str, Any], level: str) -> None:
     assert dl.sweep(MODEL, **settings, transaction_count=20, reps=1).params["isolation"] == level
+
+
+def test_each_product_of_a_sweep_has_its_own_level() -> None:
+    script = "r1[x] r2[x] w1[x] c1 w2[x] c2"
+    sweep = dl.sweep(MODEL, script=script, system=["textbook", "postgresql"], reps=1)
+    assert sweep.mean("lost_update").tolist() == [0, 18]
+    assert "isolation" not in sweep.params and re.search("isolation=(snapshot or read_committed|read_committed or snapshot)", str(sweep))
+
+
+def test_a_crash_fails_the_transactions_of_its_own_time() -> None:
+    """One client takes 4 ms for each transaction, so 100 ms without the shard cost 25 of them."""
+    reader = {"concurrency": 1, "read_fraction": 1, "service": "1ms", "transaction_count": 100}
+    run = dl.run(MODEL, **reader, faults="kind=crash, node=0, at=102ms, lasts=99ms")
+    assert run.success_ratio == 0.75
