@@ -33,7 +33,7 @@ def downtimes(least, spread, reps=1000, seed=1, **more):
         "stop_at_leader": True, "warmup": 0.95 * crash, "duration": crash + least + NEVER, "heal_time": 0,
         "check_history": False,
     } | more  # fmt: skip
-    runs = dl.sweep(dl.preset("blocking_raft"), design=[setting], reps=reps, seed=seed, progress=False)
+    runs = dl.sweep(dl.preset("blocking_raft"), **setting, reps=reps, seed=seed, progress=False)
     if runs.array["violations"].any():
         raise AssertionError("an invariant was violated")
     return np.nan_to_num(runs.array["downtime_max"].ravel(), nan=np.inf)

@@ -154,7 +154,8 @@ def test_a_broker_refuses_settings_with_which_messages_must_wait(setting):
 
 
 def test_a_fluid_and_a_preset_say_what_they_leave_out():
-    assert "queue" in [notice.subject for notice in dl.run("services.autoscaler", queue=0).warnings]
+    with pytest.raises(ValueError, match="a fluid leaves out: use method=events"):
+        dl.run("services.autoscaler", queue=0)
     proxied = dl.run(dl.preset("haproxy"), queue=0, offered_load=0.9)
     assert any("A full server" in notice.sentence for notice in proxied.warnings)
 

@@ -69,7 +69,7 @@
       "A leader's lease is as long as the election timeout, however clocks drift.", "linearizable",          \
       DLAB_RAFT_BARE                                                                                         \
       "storage=async nodes=3 read_mode=lease lease_margin=.25 drift=100000 clock_spread=worst "              \
-      "election_timeout=.15 "                                                                                \
+      "election_timeout=.15 resend=on_timeout "                                                              \
       "election_spread=.09 heartbeat_interval=.015 pre_vote=false delay=200us fsync=0 partition_rate=6 "     \
       "partition=exponential(200ms) keys=1 clients=40 client_pace=1000 read_fraction=.9 retry_timeout=.01 "  \
       "duration=4 heal_time=0 reps=150")                                                                     \
@@ -116,7 +116,7 @@
       "state machine safety",                                                                                \
       DLAB_RAFT_BARE                                                                                         \
       "read_fraction=.5 nodes=5 storage=async group_commit=false fsync=20ms batch=1 pipeline=1 clients=20 "  \
-      "client_pace=200 "                                                                                     \
+      "client_pace=200 batch_while_busy=false "                                                              \
       "retry_timeout=.1 election_timeout=.02 election_spread=.06 heartbeat_interval=.004 delay=1ms loss=.1 " \
       "crash_rate=3 restart=exponential(10ms) duration=3 heal_time=0 check_history=false reps=300")          \
     X(NO_SESSION, "retry_without_session", "A command sent twice is executed twice.",                        \

@@ -116,7 +116,7 @@ static const dlab_when varying[] = {
     DLAB_WHEN("duplicates", "reply_loss and not deduplicate"),
     DLAB_WHEN("unanswered", "faults"),
     DLAB_WHEN("overdrafts", "bug != none"),
-    DLAB_WHEN("divergent_fraction", "skip_probability"),
+    DLAB_WHEN("divergent_fraction", "skip_probability or faults"),
     DLAB_WHEN("snapshots", "snapshot_every"),
     DLAB_WHEN("stale_fraction", "read_source != stream"),
     DLAB_WHEN("read_your_writes", "read_source = projection or wait_limit or bug != none"),

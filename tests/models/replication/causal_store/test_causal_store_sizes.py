@@ -44,8 +44,8 @@ def test_the_check_of_a_large_store_finds_what_sets_of_writes_find(mode: str) ->
     written = np.unique(history["key"][history["f"] == WRITE])
     assert written.max() > 2**14 and history["key"].max() > 990_000
     assert len(np.unique(history["process"])) > 9000
-    missed, reads = overtaken_reads(history)
-    assert (missed > 500) if mode == "eventual" else (missed == 0)
+    missed, reads = overtaken_reads(history[history["time"] <= 2])  # reads after duration are not measured
+    assert (missed > 500) if mode == "eventual" else (overtaken_reads(history)[0] == 0)
     assert run.metrics["causal"] == pytest.approx(missed / reads)
     assert run.metrics["violations"] == 0
 

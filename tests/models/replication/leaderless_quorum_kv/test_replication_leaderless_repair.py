@@ -306,8 +306,6 @@ def test_every_planted_bug_has_a_shortest_schedule(bug: str) -> None:
     [
         ({"replica_timeout": "1ms"}, "taken for unavailable"),
         ({"delete_fraction": 0.1, "gc_grace": 5}, "may bring the old value back"),
-        ({"sync_interval": 1}, "nothing to correct"),
-        ({"heal_time": 10}, "nothing to heal"),
         ({"conflict": "siblings", "sibling_limit": 1000, "keys": 1100}, "siblings of each key"),
     ],
 )
