@@ -10,8 +10,11 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from distlab._base import late, units
 from distlab._base.checks import short
+from distlab._base.notices import does_not_apply
 from distlab._core import BudgetError, PolicyError
 from distlab._engine.run import run as simulate
+from distlab._inputs.call import resolve
+from distlab._inputs.model import find
 from distlab.lesson import _lab_picture, _tasks
 from distlab.lesson._finding import Finding, Goal, shown
 from distlab.lesson.graders.seeds import varied
@@ -107,15 +110,32 @@ def check_threshold(answer: Estimate) -> Finding:
     )
 
 
+def _find_unmet_condition(answer: Design, name: str) -> str | None:
+    """Return the condition that a cell such as "web.rate_limit" needs, if the rest of its row rules it out.
+
+    A run accepts such a cell without a word, so the row is examined as if its cells were parameters.
+    """
+    service, _, cell = name.partition(".")
+    topology = answer.system.get("topology")
+    if not isinstance(topology, Mapping) or service not in topology:
+        return None
+    model = find(answer.lab.model)
+    row = topology[service] | {cell: _changes.value_in(answer.system, name)}
+    settings = {key: value for key, value in (answer.system | row).items() if key in model.fields.names}
+    del settings["topology"]
+    return resolve(model, settings, check=False).idle.get(cell)
+
+
 def _without_effect(answer: Design, unused: Sequence[Mapping[str, str]]) -> str:
     """Return a paragraph for each changed setting that had no effect in any trial."""
     cells = [f"{name}.{cell}" for name, row in answer.changes.get("topology", {}).items() for cell in row]
-    never_used = [
-        name
-        for name in [*answer.changes, *cells]
-        if all(name in unused_in_trial for unused_in_trial in unused)
-    ]
-    return "".join(dict.fromkeys(f"{unused[0][name]}.\n\n" for name in never_used))
+    sentences = []
+    for name in [*answer.changes, *cells]:
+        if all(name in unused_in_trial for unused_in_trial in unused):
+            sentences.append(unused[0][name])
+        elif condition := _find_unmet_condition(answer, name):
+            sentences.append(does_not_apply([name], condition, answer.lab.model).sentence)
+    return "".join(f"{sentence}.\n\n" for sentence in dict.fromkeys(sentences))
 
 
 def check_design(answer: Design) -> Finding:

@@ -94,3 +94,15 @@ def test_a_trial_has_a_budget_of_steps(monkeypatch):
 
 def test_the_verdict_names_a_change_without_effect():
     assert "web.rate_limit has no effect" in check_design(LAB.design({"web.rate_limit": 5})).note
+
+
+@pytest.mark.parametrize(
+    ("changes", "is_idle"),
+    [
+        ({"web.rate_limit": 5, "web.limiter": "token_bucket"}, False),
+        ({"topology": {"web": {"backoff": 1, "max_attempts": 1}}}, True),
+        ({"web.backoff": 1, "router.shed": lambda: False}, False),
+    ],
+)
+def test_a_changed_cell_is_judged_by_the_switches_of_its_row(changes, is_idle):
+    assert bool(_lab_tasks._without_effect(LAB.design(changes), [{}])) == is_idle
