@@ -38,6 +38,12 @@ class Moment(NamedTuple):
     name: str | None
 
 
+def _is_idle_from(take: Take, begin: float) -> bool:
+    """Return whether the run lasts beyond the time `begin`, but has had its last event by then."""
+    duration = take.params.get("duration")
+    return isinstance(duration, (int, float)) and 0 < take.recording.last <= begin < duration
+
+
 def _common_end(take: Take) -> float:
     """The time up to which the recordings of all components are complete."""
     recordings = [component.recording for component in take.components.values()]
@@ -104,6 +110,11 @@ class Scene(PlayedInPage):
         self._asked = None if window is None else check_window(window)
         if self._asked:
             self._take = self._record_chosen(self._asked)
+            if _is_idle_from(self._take, self._asked[0]):
+                last = self._take.recording.last
+                sentence = f"window: nothing happens after {last:g} s, so the scene starts earlier"
+                warn(Notice("event", sentence, ("window",)))
+                self._asked = None
         elif example:
             self._asked = check_window(example["window"])
             self._take = self._record_example(self._asked)

@@ -102,6 +102,12 @@ def test_a_wrong_window_is_refused(window, error, words):
         dl.run(RAFT, duration=1).show(window)
 
 
+def test_a_window_after_the_last_event_of_an_idle_run_gives_way_to_its_start():
+    idle = dl.run("replication.multi_region", client_rate=0.01, outage=0, warmup=0, duration=0.4, seed=1)
+    with pytest.warns(dl.DistlabWarning, match="nothing happens after"):
+        assert idle.show((0.3, 0.4)).window == idle.show().window
+
+
 def test_a_window_with_too_many_records_is_thinned():
     recording = dl.run("services.graph", jobs=150_000).show((0, None))._take.recording
     assert recording.is_thinned and recording.end == recording.last and recording.rows <= 400_000
