@@ -12,13 +12,13 @@ def claim_cliff():
 
     Above it, the lag grows for as long as the overload lasts.
 
-    (1 − capacity / writes per second) · seconds of overload
+    (writes per second / capacity − 1) · seconds of overload
     """
     worst = growth.array["lag_max"]
     assert (worst[:-2] < 1).all() and (worst[-2:] > 1).all()
     runs = dl.sweep(STORE, **shop, write_rate=[900, 1100], duration=[30, 300], seed=2, reps=2)
     below, above = runs.mean("lag_max")
-    assert (below < 0.3).all() and np.allclose(above, [30 / 11, 300 / 11], rtol=0.15)
+    assert (below < 0.3).all() and np.allclose(above, [3, 30], rtol=0.15)
 
 
 def claim_workers():

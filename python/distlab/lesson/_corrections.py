@@ -86,7 +86,10 @@ CORRECTIONS: Mapping[str, Mapping[int, str]] = {
         " figure slightly, so the plot may not judge your guess. The answer is the same."
     },
     "L04.02": {3: FORMER_FOLLOWERS},
-    "L04.03": {3: FORMER_FOLLOWERS},
+    "L04.03": {
+        3: FORMER_FOLLOWERS + " The lag now includes the writes that still wait when the rush ends, so the"
+        " longest is about (writes per second / capacity − 1) · seconds of overload. The answer is the same."
+    },
     "L04.04": {3: FORMER_LEADERLESS + " " + FORMER_CLIENT_RATE},
     "L04.10": {3: FORMER_CLIENT_RATE},
     "L05.02": {3: former_defaults("messaging.queue", "prefetch=10, max_deliveries=5")},
