@@ -28,6 +28,7 @@ def run_in_graph(setup, call=dl.run, **more):
         (RAFT, {"faults": LATE_CRASH}, "duration"),
         ("consensus.paxos", {"duration": 4}, "proposers"),
         ("caching.tier", CACHE, "duration"),
+        ("transactions.engine", {"system": "postgresql"}, "isolation"),
         ("queueing.station", {"faults": dl.fault("crash", node=0, at="5000s", lasts="1s")}, "jobs"),
     ],
 )
