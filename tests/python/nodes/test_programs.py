@@ -260,13 +260,12 @@ def test_a_failure_at_init_replaces_the_files_of_an_earlier_run(tmp_path):
     assert not any(b"of an earlier run" in file.read_bytes() for file in files)
 
 
-def test_a_run_begins_without_the_verdict_of_an_earlier_one(tmp_path, capsys):
+def test_a_run_begins_without_the_verdict_of_an_earlier_one(tmp_path):
     for name in ("results.json", "n1.log"):
         (tmp_path / name).touch()
     flags = ["-w", "echo", "--node-count=1", f"--init-timeout={PATIENCE}", "--store", str(tmp_path)]
     assert cli.main(["maelstrom", *flags, "--bin", "sh", "--", "-c", 'ls "$0" >&2', str(tmp_path)]) == 1
-    assert (tmp_path / "n0.log").read_text().split()[1::2] == ["n0.log", "n1.log"]
-    assert "from n1.log on are those of an earlier run" in capsys.readouterr().err
+    assert (tmp_path / "n0.log").read_text().split()[1::2] == ["n0.log"]
 
 
 def test_an_error_shows_the_messages_of_the_step_that_failed():

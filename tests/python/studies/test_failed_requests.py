@@ -66,7 +66,7 @@ def test_services_and_components_have_their_own_share() -> None:
         ("services.graph", "goodput"),
         ("consensus.raft", "unavailability"),
         ("services.load_balancer", "pooled_latency"),
-        ("clocks.id_generator", "latency_p99"),
+        ("clocks.physical", "latency_p99"),
     ],
 )
 def test_other_columns_get_no_sentence(model: str, column: str) -> None:

@@ -430,8 +430,8 @@ const dlab_model dlab_replication_leaderless_quorum_kv = {
     .theory = dlab_leaderless_quorum_kv_theory,
     .theory_columns = theory_columns,
     .name = "replication.leaderless_quorum_kv",
-    .headline = "x=loss:0:0.2 y=stale_fraction by=w:1|2|3 r=1 replica_timeout=None op_timeout=0.02 "
-                "client_pace=500 heal_time=0 check_history=false reps=10",
+    .headline = "x=loss:0:0.2 y=stale_fraction by=w:1|2|3 r=1 replica_timeout=None failure_timeout=None "
+                "op_timeout=0.02 client_pace=500 heal_time=0 check_history=false reps=10",
     .failures = "violations lost resurrected stuck 1-success_ratio stale_fraction",
     .essentials = "n r w read_repair loss crash_rate",
     .conditions = conditions,

@@ -123,7 +123,11 @@ static void check_series(const witness *w, const outcome *o)
         assert_int_equal(rows[k].in_system, system);
         if (k > 0) assert_true(rows[k].time > rows[k - 1].time);
     }
-    assert_int_equal(rows[n - 1].in_system, 0);
+    /* It ends when the station is empty, or under overload with the last arrival. */
+    const double last_arrival = (double)w->arrival[JOBS - 1] * 1e-9;
+    int left = 0;
+    for (int i = 0; i < JOBS; i++) left += w->start[i] >= 0 && w->departure[i] > w->arrival[JOBS - 1];
+    assert_int_equal(rows[n - 1].in_system, rows[n - 1].time == last_arrival ? left : 0);
 }
 
 static double value(const outcome *o, const char *name)
