@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import random
-import re
 from typing import Any
 
 import pytest
@@ -256,7 +255,8 @@ def test_each_product_of_a_sweep_has_its_own_level() -> None:
     script = "r1[x] r2[x] w1[x] c1 w2[x] c2"
     sweep = dl.sweep(MODEL, script=script, system=["textbook", "postgresql"], reps=1)
     assert sweep.mean("lost_update").tolist() == [0, 18]
-    assert "isolation" not in sweep.params and re.search("isolation=(snapshot or read_committed|read_committed or snapshot)", str(sweep))
+    assert "isolation" not in sweep.params
+    assert "isolation=read_committed or snapshot" in str(sweep)
 
 
 def test_a_crash_fails_the_transactions_of_its_own_time() -> None:
