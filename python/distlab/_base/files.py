@@ -1,8 +1,11 @@
-"""Files whose names users give: read any text as it was saved, and write a text completely or not at all.
+"""Files whose names users give: read any text as it was saved, and write a file completely or not at all.
 
 Every reader opens its input here, so all of them take the same sources (a path, text, bytes, an open file)
 and the same ways to save a text: UTF-8 or UTF-16 with or without a byte order mark, gzip or zstd, and any
 line ends.
+
+Every writer goes through `writing`, which keeps the rules in "Writing files" of docs/reference/files.md. A
+command also calls `reserve` for each output before it starts its work.
 """
 
 from __future__ import annotations
@@ -12,14 +15,19 @@ import gzip
 import io
 import os
 import re
+import stat
 import sys
 import time
 import zlib
-from collections.abc import Iterable, Iterator
-from contextlib import contextmanager
-from typing import Any, BinaryIO, TextIO, cast
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import ExitStack, contextmanager, suppress
+from contextvars import ContextVar
+from pathlib import Path
+from typing import Any, BinaryIO, NamedTuple, TextIO, cast
 
+from distlab._base.aliases import FilePath
 from distlab._base.checks import short
+from distlab._base.held_files import open_keeping_locks
 
 CHARACTERS_MAX = min(2**31, sys.maxsize // 8)
 BLOCK = 2**16  # bytes or characters that are taken from an open file at a time
@@ -245,13 +253,16 @@ def check_folder(path: str | os.PathLike[str]) -> None:
 
 
 def check_file(path: str | os.PathLike[str]) -> None:
-    """Reject the name of a file to read that does not exist."""
+    """Reject the name of a file to read that does not exist, or that the running command would replace."""
     name = os.fspath(path)
     if "\0" in name or not os.path.exists(name):
         check_folder(name)
         raise FileNotFoundError(f"there is no file {name}")
     if os.path.isdir(name):
         raise IsADirectoryError(f"{name} is a directory, not a file")
+    if (command := _command.get()) and os.path.isfile(name):
+        command.inputs.add(_identify(name))
+        _check_not_input(name)
 
 
 def check_ending(path: str | os.PathLike[str], writes: str, others: dict[str, str]) -> None:
@@ -260,6 +271,155 @@ def check_ending(path: str | os.PathLike[str], writes: str, others: dict[str, st
     method = others.get(os.path.splitext(name)[1].lower())
     if method is not None:
         raise ValueError(f"save writes {writes}; use {method} to write {short(name)}")
+
+
+# What may be replaced
+
+
+class Kind(NamedTuple):
+    """A format whose writer accepts any name, so that its files must be recognised by how they begin."""
+
+    noun: str
+    endings: tuple[str, ...]
+    start: bytes  # a regular expression
+
+
+CHECKPOINT = Kind("a checkpoint or another database", (), rb"SQLite format 3\0")
+RESULT = Kind("a saved result", (".npz",), rb"(?s)PK\x03\x04.{26}header\.npy")
+NETCDF = Kind("a netCDF file", (".nc",), rb"\x89HDF")
+PAGE = Kind("a page", (".html", ".htm"), rb"(?i)<!doctype html")
+HISTORY = Kind("a history", (".edn",), rb'\{(:process |"process": )')
+JSON = Kind("a JSON file", (".json", ".jsonl"), rb'\{\s*"')
+NOTEBOOK = Kind("a notebook", (".ipynb",), rb'\{\s*"(cells|nbformat)"')
+SHIVIZ = Kind("a log for ShiViz", (".shiviz",), rb"\(\?<timestamp>")
+METRICS = Kind("a file of Prometheus metrics", (".prom",), rb"# HELP ")
+CHECKLIST = Kind("a checklist", (".md",), rb"# Checklist: ")
+KINDS = (CHECKPOINT, RESULT, NETCDF, PAGE, HISTORY, NOTEBOOK, JSON, SHIVIZ, METRICS, CHECKLIST)
+START_BYTES = 64  # that tell the kind of a file
+MARKED_BYTES = 2**20  # that are searched for the mark of a file that distlab wrote
+
+
+class _Command(NamedTuple):
+    """The files of the running command, as `_identify` gives them."""
+
+    inputs: set[object]
+    outputs: set[object]
+
+
+_command: ContextVar[_Command | None] = ContextVar("command", default=None)
+
+
+@contextmanager
+def one_command() -> Iterator[None]:
+    """Within this block, a file cannot be both read and reserved, in either order."""
+    token = _command.set(_Command(set(), set()))
+    try:
+        yield
+    finally:
+        _command.reset(token)
+
+
+def _identify(path: str) -> object:
+    """Return a value that is equal for all names of a file, which need not exist yet."""
+    if not os.path.exists(path):
+        return os.path.realpath(path)
+    status = os.stat(path)
+    return (status.st_dev, status.st_ino) if status.st_ino else os.path.realpath(path)
+
+
+def _check_not_input(path: str) -> None:
+    command = _command.get()
+    if command and _identify(path) in command.inputs & command.outputs:
+        raise FileExistsError(f"{path}: this is the file to read; name another one to write")
+
+
+def _read_start(path: str, size: int) -> bytes:
+    with open_keeping_locks(path) as file:
+        return file.read(size)
+
+
+def _kind_of_name(path: str) -> Kind:
+    ending = os.path.splitext(path)[1].lower()
+    other = Kind(f"a {ending} file" if ending else "a file", (ending,), b"")
+    return next((kind for kind in KINDS if ending in kind.endings), other)
+
+
+def _check_kind(path: str, kind: Kind) -> None:
+    """Refuse a file of another kind. Its first bytes tell the kind, and otherwise its name does."""
+    start = _read_start(path, START_BYTES)
+    by_content = next((known for known in KINDS if re.match(known.start, start)), None)
+    if not start or by_content == kind:
+        return
+    if by_content in (None, JSON) and _kind_of_name(path) == kind:  # many formats are written in JSON
+        return
+    what = by_content.noun if by_content else "a file of another kind"
+    raise FileExistsError(f"{path}: {kind.noun} does not replace {what}; choose another name, or remove it")
+
+
+def _find_descriptor(path: str) -> int | None:
+    """Return the open descriptor of this process that a name such as /dev/stdout stands for."""
+    if not os.path.exists(path):
+        return None
+    while os.path.realpath(os.path.dirname(path)) != os.path.realpath("/dev/fd"):
+        if not os.path.islink(path):
+            return None
+        path = os.path.join(os.path.dirname(path), os.readlink(path))
+    return int(os.path.basename(path))
+
+
+def _is_stream(path: str) -> bool:
+    """Whether a name stands for a pipe, a device or an open descriptor, which are written but not replaced."""
+    return os.path.exists(path) and (not os.path.isfile(path) or _find_descriptor(path) is not None)
+
+
+def check_output(path: FilePath, kind: Kind | None = None) -> str:
+    """Raise an error unless a file of this kind may be written under this name, and return the name as text.
+
+    By default, the kind is that of the name's ending.
+    """
+    path = check_path(path)
+    if os.path.isdir(path):
+        raise IsADirectoryError(f"{path}: this is a directory, not a file")
+    check_folder(path)
+    if _is_stream(path):
+        return path
+    target = os.path.realpath(path)
+    check_folder(target)
+    _check_not_input(path)
+    if os.path.lexists(target):
+        _check_kind(path, kind or _kind_of_name(path))
+        if not os.access(target, os.W_OK):
+            raise PermissionError(f"{path}: it cannot be written, because it is read-only")
+    if not os.access(os.path.dirname(target), os.W_OK):
+        raise PermissionError(f"{path}: it cannot be written, because its directory is read-only")
+    return path
+
+
+def check_ours(path: FilePath, mark: str | None) -> None:
+    """Refuse a name that distlab has chosen, if it belongs to a file that distlab did not write.
+
+    `mark` is a regular expression that is found in the files that any release wrote under this name. With
+    None, every file with content is refused.
+    """
+    path = check_path(path)
+    start = _read_start(path, MARKED_BYTES) if os.path.isfile(path) and not _is_stream(path) else b""
+    if start and not (mark and re.search(mark.encode(), start)):
+        raise FileExistsError(
+            f"{path} exists, and is not recognised as an earlier output: move it, or write to another place"
+        )
+
+
+def reserve(path: FilePath, kind: Kind | None = None) -> None:
+    """Declare an output of the running command, and refuse it now if it could not be written later."""
+    path = check_path(path)
+    if (command := _command.get()) and not _is_stream(path):
+        if _identify(path) in command.outputs:
+            raise FileExistsError(f"{path}: two outputs have this name")
+        command.outputs.add(_identify(path))
+    check_output(path, kind)
+
+
+# Writing
 
 
 def replace(partial: str | os.PathLike[str], path: str | os.PathLike[str]) -> None:
@@ -274,8 +434,6 @@ def replace(partial: str | os.PathLike[str], path: str | os.PathLike[str]) -> No
         except PermissionError:
             if sys.platform != "win32":
                 raise
-        if os.path.isdir(path):
-            raise IsADirectoryError(f"{os.fspath(path)} is a directory, not a file")
         if pause is not None:
             time.sleep(pause)
     raise PermissionError(
@@ -283,21 +441,91 @@ def replace(partial: str | os.PathLike[str], path: str | os.PathLike[str]) -> No
     )
 
 
-def write_text(path: str | os.PathLike[str], parts: Iterable[str]) -> str:
-    """Write the parts of a text to a file, replacing it only once all is written; returns its name."""
-    return write_bytes(path, (part.encode() for part in parts))
+def _copy_rights(old: str, new: str) -> None:
+    """Give a file the owner, group and permissions of another, as far as the user and file system allow."""
+    import shutil
+
+    wanted, given = os.stat(old), os.stat(new)
+    if sys.platform != "win32" and (wanted.st_uid, wanted.st_gid) != (given.st_uid, given.st_gid):
+        with suppress(OSError):
+            os.chown(new, -1, wanted.st_gid)  # any member of the group may do this
+            os.chown(new, wanted.st_uid, -1)  # only root may do this
+    with suppress(OSError):
+        shutil.copystat(old, new)
 
 
-def write_bytes(path: str | os.PathLike[str], parts: Iterable[bytes]) -> str:
-    """The same for a binary file."""
-    path = check_path(path)
-    check_folder(path)
-    partial = f"{path}.partial"
+@contextmanager
+def _replacing(path: str) -> Iterator[BinaryIO]:
+    """Write a new file beside the one that `path` leads to, and rename it once it is complete."""
+    target = os.path.realpath(path) if os.path.islink(path) else path
+    partial = os.path.join(os.path.dirname(target), f"distlab-{os.urandom(6).hex()}.partial")
+    exists = os.path.exists(target)
+    mode = stat.S_IMODE(os.stat(target).st_mode) if exists else 0o666
     try:
-        with open(partial, "wb") as file:
-            file.writelines(parts)
-        replace(partial, path)
+        with open(partial, "xb", opener=lambda name, flags: os.open(name, flags, mode)) as file:
+            if exists:
+                _copy_rights(target, partial)
+            yield file
+        replace(partial, target)
     finally:
         if os.path.exists(partial):
             os.remove(partial)
-    return path
+
+
+@contextmanager
+def _streaming(path: str) -> Iterator[BinaryIO]:
+    """Collect the content in memory, where a writer can seek, and send it once it is complete."""
+    content = io.BytesIO()
+    yield content
+    descriptor = _find_descriptor(path)
+    if descriptor is not None:
+        sys.stdout.flush()  # what was printed before comes first
+    # To open /dev/stdout by its name would empty the file to which the shell appends.
+    with open(path if descriptor is None else os.dup(descriptor), "wb") as stream:
+        stream.write(content.getvalue())
+
+
+@contextmanager
+def writing(path: FilePath, kind: Kind | None = None) -> Iterator[BinaryIO]:
+    """Open a binary file that takes the place of `path` only if the block ends without an error.
+
+    Give it only to code that calls its methods. NumPy, HDF5 and Arrow go around them, and so can miss a full
+    disk or crash on it; let them write into memory.
+    """
+    path = check_output(path, kind)
+    try:
+        with _streaming(path) if _is_stream(path) else _replacing(path) as file:
+            yield file
+    except OSError as error:
+        if error.strerror is None:  # one of our own, which names its file
+            raise
+        named = type(error)(f"{path} cannot be written: {error.strerror}")
+        named.errno = error.errno
+        raise named from error
+
+
+def write_bytes(path: FilePath, parts: Iterable[bytes | memoryview], kind: Kind | None = None) -> str:
+    """Write the parts to a file, and return its name."""
+    with writing(path, kind) as file:
+        file.writelines(parts)
+    return os.fspath(path)
+
+
+def write_text(path: FilePath, parts: Iterable[str], kind: Kind | None = None) -> str:
+    """Write the parts of a text to a file in UTF-8, and return its name."""
+    return write_bytes(path, (part.encode() for part in parts), kind)
+
+
+def write_together(texts: Mapping[str, str] | Mapping[Path, str]) -> None:
+    """Write texts, by their paths, that belong together: if there is no room for one, no file is replaced."""
+    with ExitStack() as unfinished:
+        for path, text in texts.items():
+            file = unfinished.enter_context(writing(path))
+            file.write(text.encode())
+            file.flush()
+
+
+def remove_output(path: FilePath) -> None:
+    """Delete an earlier output that `check_ours` has accepted, if there is one. A symbolic link stays."""
+    if os.path.isfile(path) and not _is_stream(os.fspath(path)):
+        os.remove(os.path.realpath(path))

@@ -10,6 +10,8 @@ import os
 import re
 from typing import TYPE_CHECKING, TypeVar
 
+from distlab._base.files import writing
+
 if TYPE_CHECKING:
     from pandas import DataFrame
 
@@ -42,4 +44,5 @@ def write_csv(frame: DataFrame, path: str | os.PathLike[str]) -> None:
             for row, cell in enumerate(cells):
                 cells[row] = escaped(cell)
             frame.isetitem(place, cells)
-    frame.to_csv(path)
+    with writing(path) as file:
+        frame.to_csv(file)

@@ -20,7 +20,7 @@ from distlab._base import fonts, labels, measured, on_screen, picture_output, pl
 from distlab._base.aliases import FilePath, JsonObject
 from distlab._base.checks import boolean, need
 from distlab._base.extras import advice
-from distlab._base.files import check_folder
+from distlab._base.files import write_bytes
 from distlab._base.units import number
 
 if TYPE_CHECKING:
@@ -202,13 +202,12 @@ class Picture:
         """Write the plot to a file in the format of its extension: .png, .svg or .pdf."""
         target = Path(path)
         form = target.suffix.lstrip(".").lower()
-        metadata = {"png": {"Software": None}, "svg": {"Date": None}, "pdf": {"CreationDate": None}}
+        metadata = {"png": {"Software": "distlab"}, "svg": {"Date": None}, "pdf": {"CreationDate": None}}
         if form not in metadata:
             raise ValueError(
                 f"cannot save a picture as {target.name!r}: the file must end in .png, .svg or .pdf"
             )
-        check_folder(target)
-        target.write_bytes(self._render(form, DPI, metadata[form]))
+        write_bytes(target, [self._render(form, DPI, metadata[form])])
         return target
 
     def __repr__(self) -> str:

@@ -307,7 +307,7 @@ class DrillChecklist:
         """Write the page: HTML if the name ends in .html, otherwise Markdown. Returns the name."""
         if files.check_path(path).lower().endswith((".html", ".htm")):
             return page.save(path, f"Checklist: {self._entry['title']}", self._repr_html_())
-        return files.write_text(path, [repr(self), "\n"])
+        return files.write_text(path, [repr(self), "\n"], files.CHECKLIST)
 
 
 def drill_checklist(

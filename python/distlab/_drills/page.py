@@ -53,7 +53,7 @@ def block(*parts: str) -> str:
 def save(path: FilePath, title: str, body: str) -> str:
     """Write a block as a page of its own; returns the name of the file."""
     page = reading.document(title, "", f"<h1>{escape(title)}</h1>{body}")
-    return files.write_text(path, [page, "\n"])
+    return files.write_text(path, [page, "\n"], files.PAGE)
 
 
 def fold(summary: str, body: str) -> str:

@@ -20,13 +20,13 @@ from distlab import _core
 from distlab._base import browser, notices
 from distlab._base.aliases import Array
 from distlab._base.checks import plural, warn
+from distlab._base.held_files import hold_file
 from distlab._base.notices import CHECKPOINT
 from distlab._base.word_lists import join_words
 from distlab._engine import differences, tasks
 from distlab._engine.calls import describe_job
 from distlab._engine.checkpoint_file import FORMAT, check_path
 from distlab._engine.checkpoint_folder import CheckpointFolder
-from distlab._engine.held_files import hold_file
 from distlab._engine.reuse import Reuse
 from distlab._engine.row_store import RowStore, combine_identities, name_plan, pack_plan
 from distlab._engine.stock import Pick, Stock

@@ -10,7 +10,7 @@ import os
 import time
 from pathlib import Path
 
-from distlab._engine.held_files import open_keeping_locks
+from distlab._base.held_files import open_keeping_locks
 
 JOURNAL = "-journal"
 WAIT_SECONDS = 10.0  # for a pause between the sweep's writes

@@ -11,8 +11,8 @@ from urllib.parse import quote
 
 from distlab._base.checks import plural, short
 from distlab._base.digest import WrongChecksum
+from distlab._base.held_files import open_keeping_locks
 from distlab._core import UnknownNameError
-from distlab._engine.held_files import open_keeping_locks
 
 FORMAT, FORMATS = 4, (1, 2, 3, 4)  # that is written, and read; the `user_version` of the file
 MARK = 0x444C4142  # application_id of our files: "DLAB"

@@ -13,11 +13,11 @@ import numpy as np
 from distlab import _core
 from distlab._base.checks import integer, plural
 from distlab._base.files import check_file, check_path
+from distlab._base.held_files import open_keeping_locks
 from distlab._base.notices import CHECKPOINT, Notice, restore_notices
 from distlab._engine.calls import Call
 from distlab._engine.checkpoint_copy import copy_checkpoint
 from distlab._engine.checkpoint_file import FORMAT, MAGIC, UnfinishedWrite
-from distlab._engine.held_files import open_keeping_locks
 from distlab._engine.row_store import RowStore
 from distlab._engine.stock import Stock
 from distlab._outputs import model_warnings, unsettled

@@ -18,6 +18,7 @@ from distlab import _core
 from distlab._base import late
 from distlab._base.aliases import Array, Duration
 from distlab._base.checks import boolean, integer, one_of, real, short, unknown, warn
+from distlab._base.files import HISTORY, write_bytes
 from distlab._histories import kept_transactions as kept
 from distlab._histories.event_lines import event_line
 from distlab._histories.operation import BOOL, INT, LIST, NEVER, OUTCOMES, TEXT, Operation, plain
@@ -292,8 +293,7 @@ class History:
         data = _core.history_write(self._core, form, boolean("independent", independent))
         if path is None:
             return data.decode()
-        with open(path, "wb") as file:
-            file.write(data)
+        write_bytes(path, [data], HISTORY)
         return None
 
     # Histories from Python values

@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 from typing import TYPE_CHECKING
 
+from distlab._base.files import PAGE, write_text
 from distlab._histories.operation import describe, value_text
 from distlab._histories.timeline import bars, label, title
 from distlab._histories.why import remarks, when
@@ -40,8 +41,7 @@ def given_or_written(page: str, path: str | os.PathLike[str] | None) -> str | No
     """The page itself, or None after it was written to a file."""
     if path is None:
         return page
-    with open(path, "w", encoding="utf-8") as file:
-        file.write(page)
+    write_text(path, [page], PAGE)
     return None
 
 

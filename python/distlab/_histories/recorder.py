@@ -17,7 +17,7 @@ from collections.abc import Callable, Iterator
 from typing import IO, Any, Self, TypeVar, cast
 
 from distlab._base.checks import boolean, integer, short
-from distlab._base.files import check_folder
+from distlab._base.files import HISTORY, check_output
 from distlab._histories.event_lines import _json
 from distlab._histories.operation import OUTCOMES
 
@@ -47,7 +47,7 @@ class Recorder:
     failed : exception class, or tuple of them
         Exceptions that mean that the operation certainly did not happen. The outcome is then `fail`.
     overwrite : bool
-        Whether an existing file is replaced. By default this is an error.
+        Whether an existing history is replaced. By default this is an error.
     sync : bool
         Whether every line is written to disk at once (fsync), so that it survives a crash of this machine.
     """
@@ -68,11 +68,11 @@ class Recorder:
         self._own = not hasattr(path, "write")
         mode = "w" if boolean("overwrite", overwrite) else "x"
         if self._own:
-            check_folder(cast(str, path))
             if mode == "x" and os.path.exists(cast(str, path)):
                 raise FileExistsError(
                     f"{os.fspath(cast(str, path))} exists: give another name, or overwrite=True to replace it"
                 )
+            check_output(cast(str, path), HISTORY)
         self._file: Any = open(cast(str, path), mode, encoding="utf-8") if self._own else path  # noqa: SIM115
         self._lock, self._next = threading.Lock(), 0
         self._open: dict[Any, Any] = {}

@@ -8,6 +8,7 @@ from pathlib import Path
 from urllib.parse import urlencode
 
 from distlab import _core
+from distlab._base import files
 from distlab._base.aliases import JsonObject
 from distlab._base.release import RELEASE
 from distlab._inputs.model import Model
@@ -20,6 +21,10 @@ PLAYGROUND = ("page_panel", "link", "trace", "run", "goals", "task", "playground
 GALLERY = ("search", "gallery")  # scripts for the list of models, which a page with one model omits
 CHECKER = ("numbers", "core", "damaged", "isolation", "check")
 OWN_PAGES = {"Models": "index.html", "Check a history": "check.html"}
+PAGE_MARKS = {
+    "index.html": "<title>All models · distlab</title>",
+    "check.html": r"<title>Is this history linearizable, or serializable\?</title>",
+}
 MISSING = f"this installation has no core for pages: {cores.REMEDY}"
 
 
@@ -100,6 +105,7 @@ def write(
         raise ValueError(MISSING)
     folder, models = Path(directory), list(models)
     folder.mkdir(parents=True, exist_ok=True)
+    _check_folder(folder, models, has_core=core is None)
     extra_keys: dict[str, JsonObject] = {model.name: {"example": scenes.has_scene(model)} for model in models}
     if site is None:
         index_bar, checker_bar = (look.bar(OWN_PAGES, here=words) for words in OWN_PAGES)
@@ -115,10 +121,21 @@ def write(
     if core is None:
         texts["core.js"] = parts.core_script()
     texts |= scenes.files(models)
-    for name, text in texts.items():
+    for name in texts:
         (folder / name).parent.mkdir(exist_ok=True)
-        (folder / name).write_text(text, encoding="utf-8")
+    files.write_together({folder / name: text for name, text in texts.items()})
     return [folder / name for name in texts]
+
+
+def _check_folder(folder: Path, models: list[Model], has_core: bool) -> None:
+    """Refuse a folder in which the playground would replace a file that distlab did not write."""
+    marks = PAGE_MARKS | scenes.marks(models)
+    if has_core:
+        marks["core.js"] = r"^globalThis\.distlabCore = "
+    for name, mark in marks.items():
+        files.check_ours(folder / name, mark)
+        if (folder / name).parent.exists():
+            files.check_output(folder / name)
 
 
 def _scripts(names: tuple[str, ...], start: str, core: str | None) -> str:

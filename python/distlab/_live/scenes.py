@@ -19,6 +19,16 @@ def _example(model: Model) -> str:
     return f"document.currentScript.brings = {page.embedded(payload)};\n"
 
 
+def marks(models: Iterable[Model]) -> dict[str, str]:
+    """Return, for each path of `files`, a regular expression by which an earlier output is recognised."""
+    scripts = {
+        f"scenes/{model.name}.js": r"^document\.currentScript\.brings = "
+        for model in models
+        if has_scene(model)
+    }
+    return scripts and scripts | {"scenes/player.js": r"\nofferStage\("}
+
+
 def files(models: Iterable[Model]) -> dict[str, str]:
     """Return the scripts of the player and of each model's example, keyed by relative path."""
     scripts = {f"scenes/{model.name}.js": _example(model) for model in models if has_scene(model)}

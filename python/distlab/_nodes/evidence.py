@@ -8,6 +8,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
+from distlab._base.files import write_bytes
+
 if TYPE_CHECKING:
     from distlab._nodes.program import Recording
 
@@ -29,7 +31,7 @@ class Log:
         self.lines: deque[str] = deque(maxlen=LOG_LINES)
         self._path = None if folder is None else os.path.join(folder, f"{me}.log")
         if self._path is not None:
-            open(self._path, "wb").close()
+            write_bytes(self._path, [])
 
     def add(self, now: float, lines: Sequence[bytearray]) -> None:
         """Append lines that were read at this simulated time."""

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 from collections.abc import Container, Mapping, Sequence
 from typing import TYPE_CHECKING, TypeVar
 
@@ -12,6 +11,7 @@ from distlab._base import units
 from distlab._base.aliases import Array
 from distlab._base.checks import need, one_of, short
 from distlab._base.codes import CODE, Word, find_code
+from distlab._base.files import NETCDF, write_bytes
 from distlab._base.notices import Notice
 from distlab._inputs import dotted
 from distlab._outputs import block, cells, differing, merged, named, omitted, varied, warned
@@ -337,7 +337,6 @@ def to_netcdf(result, path):
     A slash separates the groups of such a file, so in a name it becomes an underscore.
     """
     need("h5netcdf", "files"), need("h5py", "files")
-    path = os.fspath(path)
     attrs = _plain(result.provenance) | warned.make_attributes(result.warnings)
     dataset = result.dataset.assign_attrs(attrs)
     taken = {*dataset.variables, *dataset.dims}
@@ -345,8 +344,7 @@ def to_netcdf(result, path):
         (free_name,) = rename_apart({name.replace("/", "_"): name}, taken)
         taken.add(free_name)
         dataset = dataset.rename({name: free_name})
-    dataset.to_netcdf(path, engine="h5netcdf")
-    return path
+    return write_bytes(path, [dataset.to_netcdf(engine="h5netcdf")], NETCDF)
 
 
 def run_dataset(run):

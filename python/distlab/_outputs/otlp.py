@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from distlab import _core
 from distlab._base.checks import need, one_of, short
-from distlab._base.files import check_folder, check_path, write_bytes, write_text
+from distlab._base.files import check_output, check_path, write_bytes, write_text
 from distlab._outputs import otlp_signals as signals
 from distlab._outputs.span_names import TRACE_TABLES
 
@@ -79,7 +79,7 @@ def to_otlp(run: Run, path: str | os.PathLike[str], signal: str, start: str | da
     path = check_path(path)
     ending = os.path.splitext(path)[1].lower()
     check(ending, start)
-    check_folder(path)
+    check_output(path)
     run = run._with_tables(tables_of(run.model, signal))
     descriptor = SIGNALS[signal]
     source = signals.Source(run, _parse_start_ns(start, signals.length(run)))

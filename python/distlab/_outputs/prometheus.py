@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from distlab._base.descriptors import Column
-from distlab._base.files import write_text
+from distlab._base.files import METRICS, write_text
 
 if TYPE_CHECKING:
     from distlab._outputs.run import Run
@@ -34,7 +34,7 @@ def to_prometheus(run: Run, path: str | os.PathLike[str] | None, labels: Mapping
     common = {"model": run.model.name} | _check_labels(labels)
     text = "".join([*_format_metrics(run, common), *_format_tables(run, common)])
     if path is not None:
-        write_text(path, [text])
+        write_text(path, [text], METRICS)
     return text
 
 

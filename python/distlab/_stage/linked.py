@@ -177,7 +177,7 @@ class LinkedView(PlayedInPage):
         head = f"<p><b>distlab</b> / {markup.escape(' · '.join(dict.fromkeys(about)))}</p>"
         body = f"{scripts}<main>{head}<h1>{markup.escape(self._title())}</h1>{block}</main>"
         text = markup.document(self._title(), look.colours() + PAGE_CSS, body, responsive=True)
-        return files.write_text(path, [text])
+        return files.write_text(path, [text], files.PAGE)
 
     def _repr_html_(self) -> str:
         core = {}

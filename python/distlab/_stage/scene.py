@@ -324,7 +324,7 @@ class Scene(PlayedInPage):
         if live is not None and boolean("live", live) and why_not:
             raise ValueError(f"live=True: {why_not}")
         has_core = not why_not and live is not False
-        return files.write_text(path, [page.document(self._payload(has_core))])
+        return files.write_text(path, [page.document(self._payload(has_core))], files.PAGE)
 
     def _repr_html_(self) -> str:
         return page.block(self._payload())

@@ -19,7 +19,7 @@ import numpy as np
 
 from distlab._base.aliases import Json
 from distlab._base.checks import integer
-from distlab._base.files import check_ending, write_text
+from distlab._base.files import PAGE, check_ending, write_text
 from distlab._base.html_text import escape, single_quoted
 from distlab._base.style import COLOURS
 from distlab._markup.look import colours
@@ -111,7 +111,7 @@ class Diagram:
         check_ending(
             path, "a page (.html)", dict.fromkeys((".png", ".svg", ".pdf"), "trace.plot().save(path)")
         )
-        return write_text(path, [self.html()])
+        return write_text(path, [self.html()], PAGE)
 
     def __repr__(self) -> str:
         return f"<Diagram {self.caption}"[:99] + ">"

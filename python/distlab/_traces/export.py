@@ -10,10 +10,9 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from distlab._base import spreadsheets
+from distlab._base import files, spreadsheets
 from distlab._base.aliases import Array, JsonObject
 from distlab._base.checks import need
-from distlab._base.files import write_text
 from distlab._traces import data
 from distlab._traces.data import Record
 
@@ -58,7 +57,7 @@ def to_jsonl(trace: Trace, path: str | os.PathLike[str]) -> str:
     """See Trace.to_jsonl."""
     names = trace.names
     rows = (data.decoded(names, row) for row in trace._plain(slice(None)))
-    return write_text(path, (json.dumps(row, ensure_ascii=False) + "\n" for row in rows))
+    return files.write_text(path, (json.dumps(row, ensure_ascii=False) + "\n" for row in rows), files.JSON)
 
 
 def _title(names: data.Names, row: Record) -> str:
@@ -91,7 +90,7 @@ def to_shiviz(trace: Trace, path: str | os.PathLike[str]) -> str:
             text += f", lost: {data._pick(names.drops, lost[k])}" if k in lost else ""
             yield f"{round(row[0] / data.NS)} {hosts[row[3]]} {json.dumps(clock)}\n{text}\n"
 
-    return write_text(path, events())
+    return files.write_text(path, events(), files.SHIVIZ)
 
 
 def to_perfetto(trace: Trace, path: str | os.PathLike[str]) -> str:
@@ -101,7 +100,7 @@ def to_perfetto(trace: Trace, path: str | os.PathLike[str]) -> str:
     text = json.dumps(
         {"traceEvents": events, "displayTimeUnit": "ms", "otherData": other}, ensure_ascii=False
     )
-    return write_text(path, [text])
+    return files.write_text(path, [text], files.JSON)
 
 
 def _threads(trace: Trace) -> Iterator[JsonObject]:
@@ -215,7 +214,7 @@ def _picture(trace: Trace, path: str | os.PathLike[str]) -> Path:
 
 # Formats by file extension: the call that writes them, as text and as a function.
 WAYS = {
-    ".txt": ("text()", lambda trace, path: write_text(path, [trace.text(), "\n"])),
+    ".txt": ("text()", lambda trace, path: files.write_text(path, [trace.text(), "\n"])),
     ".jsonl": ("to_jsonl(path)", to_jsonl),
     ".perfetto.json": ("to_perfetto(path)", to_perfetto),
     ".shiviz": ("to_shiviz(path)", to_shiviz),

@@ -17,7 +17,7 @@ from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING
 
 from distlab import _core
-from distlab._base import user_output
+from distlab._base import files, user_output
 from distlab.cli.terminal import (
     EXIT_BROKEN,
     EXIT_DONE,
@@ -46,7 +46,7 @@ def main(argv: Sequence[str] | None = None) -> int:
     """Run one command; returns the exit code."""
     print_anywhere()
     try:
-        with user_output.on_stderr():
+        with user_output.on_stderr(), files.one_command():
             code = _dispatch(list(sys.argv[1:] if argv is None else argv))
         sys.stdout.flush()
         return code

@@ -22,7 +22,7 @@ from distlab._histories.history import History, read_history
 from distlab._histories.isolation import check_isolation
 from distlab._histories.isolation_names import levels, without_steps
 from distlab._histories.sessions import VERSION_ORDERS, check_session
-from distlab.cli.terminal import EXIT_DONE, PROG, Mistake, Parser, _complain, _near
+from distlab.cli.terminal import EXIT_DONE, PROG, Mistake, Parser, _complain, _near, reserve_outputs
 
 if TYPE_CHECKING:
     from distlab._histories.isolation import IsolationVerdict
@@ -62,8 +62,7 @@ def command(argv: list[str]) -> int:
         raise Mistake(f"unknown spec {args.spec!r}{_near(spec, specs)}; there are {', '.join(specs)}")
     if not Path(args.file).exists():
         check_file(args.file)
-    if args.html and not Path(args.html).parent.is_dir():
-        raise Mistake(f"--html {args.html}: there is no directory {Path(args.html).parent}")
+    reserve_outputs(args)
     isolation = _isolation_options(args, parser)
     options = _session_options(args) if args.session else _options(args)
     try:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import argparse
 import contextlib
-import os
 import sys
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -16,7 +15,16 @@ from distlab._drills.checklist import drill_checklist
 from distlab._drills.drill import Drill
 from distlab._drills.incident import UNKNOWN, checked, drawn_playbooks, playbooks
 from distlab.cli import drill_prompt
-from distlab.cli.terminal import EXIT_DONE, PROG, Mistake, Parser, _complain, write_json, write_rows
+from distlab.cli.terminal import (
+    EXIT_DONE,
+    PROG,
+    Mistake,
+    Parser,
+    _complain,
+    reserve_outputs,
+    write_json,
+    write_rows,
+)
 
 if TYPE_CHECKING:
     from distlab._drills.checklist import DrillChecklist
@@ -75,10 +83,7 @@ def command(argv: list[str]) -> int:
         raise Mistake("--drills needs --policy or --checklist")
     if "rep" in settings and ("drills" in settings or args.checklist):
         raise Mistake("--rep picks one incident, so it cannot be used with --drills or --checklist")
-    if args.html:
-        files.check_folder(args.html)
-        if os.path.isdir(args.html):
-            raise Mistake(f"--html: {args.html} is a directory, not a file")
+    reserve_outputs(args)
     result = _run_drill(args, settings)
     if result is None:
         return EXIT_DONE

@@ -11,14 +11,13 @@ from __future__ import annotations
 
 import argparse
 import functools
-import os
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from distlab import _core
 from distlab._base.checks import need, unknown, warn
-from distlab._base.files import check_file, replace
+from distlab._base.files import check_file, reserve
 from distlab._base.notices import recording
 from distlab._engine.load import load
 from distlab._engine.replay import run_recipe
@@ -73,15 +72,16 @@ def command(argv: list[str]) -> int:
     *words, out = args.what
     args.prometheus = Path(out).suffix.lower() == ".prom" and not (args.trace or args.otlp or args.table)
     ending = Path(out).suffix.lower() if args.otlp or args.prometheus else _ending(out, args)
-    _check_out(out)
     if args.otlp:
         otlp.check(ending, args.start)
     elif not args.trace or ending in (".csv", ".png", ".svg", ".pdf"):
         save.check_extras(ending)
     first = words[0].strip()
-    if replay._is_file(first, words):
-        if os.path.exists(out) and os.path.exists(first) and os.path.samefile(first, out):
-            raise Mistake(f"{out}: this is the file to read; name another one to write")
+    is_file = replay._is_file(first, words)
+    if is_file:
+        check_file(first)
+    reserve(out)
+    if is_file:
         thing, code = _of_file(first, args)
     else:
         thing, code = _of_line(words, args), EXIT_DONE
@@ -90,7 +90,8 @@ def command(argv: list[str]) -> int:
     elif args.prometheus:
         thing.to_prometheus(out)
     else:
-        _write((export.WAYS if args.trace else save.WAYS)[ending][1], thing, out, ending)
+        _, write = (export.WAYS if args.trace else save.WAYS)[ending]
+        write(thing, out)
     print(f"wrote {out}")
     return code
 
@@ -155,31 +156,6 @@ def _ending(out: str, args: argparse.Namespace) -> str:
     )
 
 
-def _check_out(out: str) -> None:
-    """What cannot be written is refused before anything runs."""
-    path = Path(out)
-    if path.is_dir():
-        raise Mistake(f"{out}: this is a directory, not a file")
-    if not path.parent.is_dir():
-        raise Mistake(f"{out}: there is no directory {path.parent}")
-    if not os.access(path.parent, os.W_OK):
-        raise Mistake(f"{out}: it cannot be written")
-
-
-def _write(writer: Callable[[Any, str], object], thing: object, out: str, ending: str) -> None:
-    """Write to a temporary file and rename it, so that a failure leaves an existing file intact.
-
-    The temporary name has the extension in lower case, which some writers require.
-    """
-    partial = f"{out}.partial{ending}"
-    try:
-        writer(thing, partial)
-        replace(partial, out)
-    finally:
-        if os.path.exists(partial):
-            os.remove(partial)
-
-
 # What it holds
 
 
@@ -208,8 +184,6 @@ def _of_line(words: list[str], args: argparse.Namespace) -> Any:
 
 def _of_file(path: str, args: argparse.Namespace) -> tuple[Any, int]:
     """What is to be written, and the exit code."""
-    if not os.path.exists(path):
-        check_file(path)
     saved = load(path)
     one = saved if isinstance(saved, Run) else None
     picks = [f"--{name}" for name in ("point", "rep") if getattr(args, name) is not None]

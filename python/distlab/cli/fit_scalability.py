@@ -25,6 +25,7 @@ def command(argv: list[str]) -> int:
     forecast_nodes = (
         [options.real("forecast", text) for text in args.forecast.split(",")] if args.forecast else []
     )
+    options.check_files(args)
     fit = fit_scalability(args.file, **keywords)
     rows = [[name, *getattr(fit, name)] for name in ANSWERS]
     rows += [[f"throughput at {n:g}", *fit.forecast(n)] for n in forecast_nodes]

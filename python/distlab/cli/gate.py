@@ -11,10 +11,9 @@ import sys
 from typing import Any
 
 from distlab._base.checks import text_table
-from distlab._base.files import check_folder
 from distlab.cli import options, own_model
-from distlab.cli.terminal import FORMATS, PROG, Mistake, Parser, write_json, write_rows
-from distlab.cli.whatif import _check_page, _variants
+from distlab.cli.terminal import FORMATS, PROG, Mistake, Parser, reserve_outputs, write_json, write_rows
+from distlab.cli.whatif import _variants
 
 
 def command(argv: list[str]) -> int:
@@ -30,13 +29,11 @@ def command(argv: list[str]) -> int:
         if len(args.parts) > 1 or any(getattr(args, name) != parser.get_default(name) for name in others):
             raise Mistake("--replay takes one file that --evidence has written, and no option but --design")
         return _replay(args.parts[0], args.replay, args.design)
-    _check_page(args.html)
     files = {".html": args.html, ".json": args.evidence}
     for ending, path in files.items():
         if path is not None and not path.lower().endswith(ending):
             raise Mistake(f"{path}: expected a file name that ends in {ending}")
-        if path is not None:
-            check_folder(path)
+    reserve_outputs(args)
     if any(map(own_model.is_reference, args.parts)):
         from distlab._gate.system import NO_CODE
 

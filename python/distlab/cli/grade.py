@@ -16,6 +16,8 @@ from distlab.cli.terminal import EXIT_DONE, EXIT_INTERRUPTED, PROG, Mistake, Par
 
 WIDTH = 100
 NAMED_MAX = 5  # skipped files printed for each reason; the HTML page lists them all
+# How an earlier output is recognised. A spreadsheet saves the table without these quotes.
+MARKS = {".csv": r'^[^\n]*"learner",[^\n]*"name in the notebook",', ".html": '<p class="dl-topic">Grades · '}
 
 
 def _parser() -> Parser:
@@ -88,12 +90,12 @@ def command(argv: list[str]) -> int:
     seed = secrets.randbelow(10**9) if args.seed is None else check_seed(args.seed)
     answer_limits = limits.Limits(real("--seconds", args.seconds, 1, 86_400), size("--memory", args.memory))
     stem = files.check_path(args.output).removesuffix(".csv").removesuffix(".html")
-    files.check_folder(stem)
     need("cloudpickle", "notebooks")
     folder = Path(args.folder)
     roster = lessons.listed_class(args.class_list)
-    if roster and Path(f"{stem}.csv").exists() and args.class_list.samefile(f"{stem}.csv"):
-        raise Mistake(f"the grades would overwrite the class list {args.class_list}: choose another --output")
+    for ending, mark in MARKS.items():
+        files.reserve(stem + ending)
+        files.check_ours(stem + ending, mark)
     gradebook = grades.prepared(
         folder, seed, answer_limits, lessons.own_lessons(args.lessons, [folder]), roster
     )
@@ -108,8 +110,7 @@ def command(argv: list[str]) -> int:
     except KeyboardInterrupt:
         _complain("interrupted; what was graded so far is kept", 0)
     try:
-        files.write_text(f"{stem}.html", [page.page(gradebook)])
-        files.write_text(f"{stem}.csv", [table.as_csv(gradebook)])
+        files.write_together({f"{stem}.csv": table.as_csv(gradebook), f"{stem}.html": page.page(gradebook)})
     finally:  # print the grades even if a file cannot be written, as when a spreadsheet has it open
         _print_grades(gradebook)
     print(f"\nwrote {stem}.csv and {stem}.html; --seed {seed} repeats this grading")

@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from distlab._base.files import text_of
+from distlab._base.files import check_ours, reserve, text_of
 from distlab._grading import trusted_notebook
 from distlab._stored import answers
 from distlab.cli import copies, start_page
@@ -18,6 +18,9 @@ if TYPE_CHECKING:
     from distlab._base.aliases import JsonObject
     from distlab._base.editions import Edition
     from distlab._grading.class_list import ClassList
+
+GUESSES = "guesses.png"
+PICTURE_MARK = "tEXtSoftware\0distlab"
 
 
 def notebooks(argv: list[str]) -> int:
@@ -56,10 +59,14 @@ def guesses(argv: list[str]) -> int:
     )
     parser.add_argument("files", metavar="FILE", nargs="+", help=".json files, or folders as for `grade`")
     parser.add_argument("--lesson", help="which lesson, where the files hold several")
-    parser.add_argument("--output", metavar="PICTURE", default="guesses.png", help=".png, .svg or .pdf")
+    parser.add_argument("--output", metavar="PICTURE", help=f".png, .svg or .pdf (default {GUESSES})")
     add_lessons_option(parser)
     add_class_list_option(parser)
     args = parser.parse_args(argv)
+    if args.output is None:
+        args.output = GUESSES
+        check_ours(GUESSES, PICTURE_MARK)
+    reserve(args.output)
     paths = [Path(name) for name in args.files]
     teacher_lessons = own_lessons(args.lessons, paths)
     entries = gathered(paths, teacher_lessons, listed_class(args.class_list))

@@ -12,9 +12,8 @@ import sys
 from argparse import Namespace
 from typing import TYPE_CHECKING
 
-from distlab._base import units
+from distlab._base import files, units
 from distlab._base.checks import check_seed, short, text_table
-from distlab._base.files import check_folder, write_text
 from distlab._histories.elle_levels import BOUNDED
 from distlab._histories.isolation import check_isolation
 from distlab._nodes.cluster import OWN_REQUESTS, workloads
@@ -41,6 +40,9 @@ if TYPE_CHECKING:
 
 EXAMPLE = f"{PROG} maelstrom -w broadcast --bin ./my-node --node-count 5 --time-limit 10 --nemesis partition"
 SHOWN = ("availability", "latency_p50", "latency_p99", "messages_per_op", "server_messages_per_op")
+# How the files of an earlier run are recognised in the folder of --store.
+STORE_MARKS = {"messages.html": r"distlabDiagram\(", "results.json": r'^\{\s*"valid": \w+,\s*"broken": '}
+LOG_MARK = r"^\[\d+\.\d{3}\] "
 
 
 def command(argv: list[str]) -> int:
@@ -174,16 +176,23 @@ def _report(run: ClusterRun, args: Namespace) -> None:
 
 def _prepare_store(folder: str, nodes: int) -> None:
     """Create the folder and delete an earlier run's results, which would mislead if this run is killed."""
-    check_folder(os.path.normpath(folder))
+    files.check_folder(os.path.normpath(folder))
     os.makedirs(folder, exist_ok=True)
-    for name in ("results.json", "history.edn", "messages.html"):
-        with contextlib.suppress(FileNotFoundError):
-            os.remove(os.path.join(folder, name))
-    for node in itertools.count(nodes):
-        try:
-            os.remove(os.path.join(folder, f"n{node}.log"))
-        except FileNotFoundError:
-            return
+    # A history has no mark of its own. It is ours if our results are beside it, so it is deleted before them.
+    has_results = os.path.exists(os.path.join(folder, "results.json"))
+    marks = {"history.edn": r"^\{:process " if has_results else None} | STORE_MARKS
+    for node in itertools.count():
+        if node >= nodes and not os.path.exists(os.path.join(folder, f"n{node}.log")):
+            break
+        marks[f"n{node}.log"] = LOG_MARK
+    paths = {os.path.join(folder, name): mark for name, mark in marks.items()}
+    for path, mark in paths.items():
+        files.check_ours(path, mark)
+        files.check_output(path)
+    reused_logs = {os.path.join(folder, f"n{node}.log") for node in range(nodes)}
+    for path in paths:
+        if path not in reused_logs:
+            files.remove_output(path)
 
 
 def _store(run: ClusterRun, folder: str, report: JsonObject) -> None:
@@ -192,7 +201,7 @@ def _store(run: ClusterRun, folder: str, report: JsonObject) -> None:
         part: {k: x if math.isfinite(x) else None for k, x in report[part].items()}
         for part in ("results", "metrics")
     }
-    write_text(os.path.join(folder, "results.json"), [json.dumps(report | figures, indent=1) + "\n"])
+    files.write_text(os.path.join(folder, "results.json"), [json.dumps(report | figures, indent=1) + "\n"])
     if run.cluster.workload is not None:
         run.history.to_edn(os.path.join(folder, "history.edn"))
     run.diagram().save(os.path.join(folder, "messages.html"))

@@ -6,7 +6,6 @@ import re
 import sys
 from typing import Any
 
-from distlab._base.files import check_folder
 from distlab.cli import options
 from distlab.cli.fit_scalability import _column, _pair
 from distlab.cli.terminal import EXIT_DONE, FORMATS, PROG, Mistake, Parser, write_rows
@@ -31,8 +30,7 @@ def command(argv: list[str]) -> int:
     target = None if args.hit_ratio is None else options.real("hit-ratio", args.hit_ratio)
     if target is not None and (args.ttl or args.format != "table"):
         raise Mistake("--hit-ratio cannot be combined with --ttl or --format")
-    if args.plot:
-        check_folder(args.plot)
+    options.check_files(args)
     reader_keywords: dict[str, Any] = {
         name: _column(arguments[name]) for name in ("key", "time", "size") if arguments[name]
     }

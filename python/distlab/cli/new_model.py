@@ -18,6 +18,7 @@ from typing import TYPE_CHECKING
 
 from distlab import _core
 from distlab._base import extras
+from distlab._base.files import write_together
 from distlab.cli.terminal import EXIT_DONE, PROG, Mistake, Parser, _near
 from distlab.lesson import _sources
 
@@ -71,9 +72,10 @@ def command(argv: list[str]) -> int:
     taken = [str(path) for path in files if path.exists() and path.name != "registry.h"]
     if taken:
         raise Mistake(f"{taken[0]} exists already; nothing was written")
-    for path, text in files.items():
+    for path in files:
         path.parent.mkdir(parents=True, exist_ok=True)
-        path.write_text(text, encoding="utf-8")
+    write_together(files)
+    for path in files:
         print(f"wrote {path}")
     if not importlib.util.find_spec("pytest"):
         print(f"the model's test needs pytest: {extras.remedy(['pytest'], 'test')}")

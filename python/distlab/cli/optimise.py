@@ -72,15 +72,18 @@ def command(argv: list[str]) -> int:
             **call.keywords,
         )
     add_warnings(result, call.input_warnings)
-    # Plot before printing, because a closed pipe, as with `| head`, can end the command at any line.
-    if args.plot:
-        result.plot().save(args.plot)
     answers = list(result) if args.against is not None else ([result] if result.found else [])
     lines = [run_line(call, answer.settings) for answer in answers]
-    if args.format == "json":
-        write_json(result.as_dict() | {"run": lines if args.against is not None else next(iter(lines), None)})
-    else:
-        _print_result(result, args, lines)
+    try:
+        # Plot before printing, because a closed pipe, as with `| head`, can end the command at any line.
+        if args.plot:
+            result.plot().save(args.plot)
+    finally:  # a full disk does not cost the answer too
+        if args.format == "json":
+            commands = lines if args.against is not None else next(iter(lines), None)
+            write_json(result.as_dict() | {"run": commands})
+        else:
+            _print_result(result, args, lines)
     return EXIT_BROKEN if not result.found else EXIT_DONE if result.confirmed else EXIT_UNKNOWN
 
 

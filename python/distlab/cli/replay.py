@@ -11,7 +11,6 @@ from __future__ import annotations
 import argparse
 import os
 from collections.abc import Callable
-from pathlib import Path
 from typing import TYPE_CHECKING
 
 import numpy as np
@@ -28,7 +27,7 @@ from distlab._outputs import bits
 from distlab._outputs.run import Run
 from distlab.cli import from_file, options, own_model
 from distlab.cli import run as _cli_run
-from distlab.cli.terminal import EXIT_BROKEN, EXIT_DONE, EXIT_UNKNOWN, PROG, Mistake, Parser
+from distlab.cli.terminal import EXIT_BROKEN, EXIT_DONE, EXIT_UNKNOWN, PROG, Mistake, Parser, reserve_outputs
 
 if TYPE_CHECKING:
     from distlab._outputs.results import Sweep
@@ -41,8 +40,7 @@ def command(argv: list[str]) -> int:
     parser = _parser()
     args = parser.parse_intermixed_args(argv)
     first = args.what[0].strip()
-    if args.html is not None:
-        _check_page(args.html)
+    reserve_outputs(args)
     if _is_file(first, args.what):
         return _file(first, args)
     for option in ("point", "rep"):
@@ -72,14 +70,6 @@ def _parser() -> Parser:
 
 def _is_file(first: str, words: list[str]) -> bool:
     return len(words) == 1 and " " not in first and (first.endswith(".npz") or os.path.exists(first))
-
-
-def _check_page(text: str) -> None:
-    path = Path(text)
-    if path.is_dir() or not path.name:
-        raise Mistake(f"--html {text}: this is a directory, not a file")
-    if not path.parent.is_dir():
-        raise Mistake(f"--html {text}: there is no directory {path.parent}")
 
 
 def _check_trace(name: str, args: argparse.Namespace) -> None:

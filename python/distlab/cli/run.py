@@ -286,12 +286,16 @@ def _sweep(model: Model, given: dict[str, str], args: argparse.Namespace) -> int
     add_warnings(sweep, input_warnings)
     if args.format == "table" and not args.columns:
         names = shown_columns(sweep, COLUMNS_SHOWN)
-    if args.save:  # before anything is printed: a reader such as `head` can end the output at any line
-        sweep.save(args.save)
-    if args.plot:
-        from distlab._plots import pictures
+    try:
+        if args.save:  # before anything is printed: a reader such as `head` can end the output at any line
+            sweep.save(args.save)
+        if args.plot:
+            from distlab._plots import pictures
 
-        pictures.plot_sweep(sweep, x=args.x, y=y, hue=args.hue).save(args.plot)
+            pictures.plot_sweep(sweep, x=args.x, y=y, hue=args.hue).save(args.plot)
+    except OSError:  # a full disk does not cost the figures too
+        _print_sweep(sweep, names, args.format, bool(args.columns))
+        raise
     _print_sweep(sweep, names, args.format, bool(args.columns))
     _print_violations(sweep)
     if failures := sweep.data.failures:

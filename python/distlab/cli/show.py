@@ -18,6 +18,8 @@ from distlab._stage.show import show
 from distlab.cli import options
 from distlab.cli.terminal import EXIT_DONE, PROG, Mistake, Parser
 
+SCENE_MARK = '<script type="application/json" id="scene">'
+
 
 def _parser(model: Model | None) -> Parser:
     parser = Parser(
@@ -47,10 +49,13 @@ def _has_screen() -> bool:
     )
 
 
-def _check_output_path(out: str) -> str:
+def _reserve_output(out: str | None, default: str) -> str:
+    if not out:
+        out = default
+        files.check_ours(out, SCENE_MARK)
     if not out.lower().endswith((".html", ".svg")):
         raise Mistake(f"--out {out}: expected a name that ends in .html or .svg")
-    files.check_folder(out)
+    files.reserve(out)
     return out
 
 
@@ -70,8 +75,8 @@ def _write(scene: Scene, out: str, playback_only_reason: str | None = None) -> i
 def _show_file(path: str, words: list[str]) -> int:
     parser = Parser(prog=f"{PROG} show FILE.json", description="Write a page that plays a schedule.")
     parser.add_argument("--out", metavar="FILE", help="an .html page, or an .svg strip (default FILE.html)")
-    out = parser.read(words, f"show {path}").out or Path(path).with_suffix(".html").name
-    return _write(scene_of(path), _check_output_path(out))
+    out = _reserve_output(parser.read(words, f"show {path}").out, Path(path).with_suffix(".html").name)
+    return _write(scene_of(path), out)
 
 
 def command(argv: list[str]) -> int:
@@ -79,7 +84,7 @@ def command(argv: list[str]) -> int:
     if argv and is_schedule_file(argv[0]):
         return _show_file(argv[0], argv[1:])
     model, args = options.parse("show", f"{PROG} show consensus.raft", _parser, argv)
-    out = _check_output_path(args.out or f"{model.name}.html")
+    out = _reserve_output(args.out, f"{model.name}.html")
     model, texts = options.given_texts(model, args)
     values = options.parameters(model, texts) | options.numbers(args, "seed")
     ends = None if args.window is None else pieces(args.window, ",")

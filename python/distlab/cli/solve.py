@@ -47,12 +47,14 @@ def command(argv: list[str]) -> int:
             **values,
         )
     add_warnings(solution, input_warnings)
-    if args.plot:
-        solution.plot().save(args.plot)
-    if args.format == "json":
-        write_json(_json_document(solution))
-    else:
-        print(solution)
+    try:
+        if args.plot:
+            solution.plot().save(args.plot)
+    finally:  # a full disk does not cost the answer too
+        if args.format == "json":
+            write_json(_json_document(solution))
+        else:
+            print(solution)
     return EXIT_DONE
 
 

@@ -5,11 +5,13 @@ from __future__ import annotations
 import argparse
 import codecs
 import math
+import os
 import sys
 from collections.abc import Iterable, Sequence
 from typing import Any, NoReturn
 
 from distlab import _core
+from distlab._base import files
 
 PROG = "distlab"
 EXIT_DONE, EXIT_BROKEN, EXIT_MISTAKE, EXIT_UNKNOWN, EXIT_INTERRUPTED = 0, 1, 2, 3, 130
@@ -21,6 +23,8 @@ WITH_POLICIES = (
     "run", "sweep", "show", "solve", "sensitivity", "optimise", "fit", "whatif", "gate", "miss-ratios",
     "replay", "search-schedules", "export",
 )  # fmt: skip
+# The options that name an output, each with its kind. None stands for the kind of the name's ending.
+OUTPUTS = {"html": files.PAGE, "save": files.RESULT, "evidence": files.JSON, "plot": None, "plot_steps": None}
 POLICY_HELP = """\
 --policy FILE  run this Python file, or load this compiled library, so that settings
                can name its policies: retry=Bucket retry.credit=0.2"""
@@ -76,6 +80,21 @@ class Parser(argparse.ArgumentParser):
         word = unknown[0].partition("=")[0]
         known = [flag for action in self._actions for flag in action.option_strings]
         raise Mistake(f"{command} has no option {word}{_near(word, known)}")
+
+
+def reserve_outputs(args: argparse.Namespace) -> None:
+    """Raise Mistake if a file that an option names cannot be written, before anything runs."""
+    checkpoint = getattr(args, "checkpoint", None)
+    for option, kind in OUTPUTS.items():
+        if (path := getattr(args, option, None)) is None:
+            continue
+        flag = f"--{option.replace('_', '-')}"
+        if checkpoint and os.path.realpath(checkpoint) == os.path.realpath(path):
+            raise Mistake(f"{flag} {path}: this is the checkpoint; name another file")
+        try:
+            files.reserve(path, kind)
+        except OSError as error:
+            raise Mistake(f"{flag} {error}") from None
 
 
 def command_line(*words: str) -> str:

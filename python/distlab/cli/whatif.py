@@ -8,16 +8,23 @@ from __future__ import annotations
 
 import argparse
 import itertools
-import os
 import sys
 from collections.abc import Iterable
-from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from distlab._base.checks import pieces
 from distlab._outputs.warned import make_records
 from distlab.cli import options, own_model
-from distlab.cli.terminal import FORMATS, PROG, Mistake, Parser, command_line, write_json, write_rows
+from distlab.cli.terminal import (
+    FORMATS,
+    PROG,
+    Mistake,
+    Parser,
+    command_line,
+    reserve_outputs,
+    write_json,
+    write_rows,
+)
 
 if TYPE_CHECKING:
     from distlab._studies.whatif.rule import Reason
@@ -27,7 +34,7 @@ if TYPE_CHECKING:
 def command(argv: list[str]) -> int:
     """Read the base, run it beside its variants, print, write the page."""
     args = _parser().parse_args(argv)
-    _check_page(args.html)
+    reserve_outputs(args)
     from distlab._studies.whatif.base_file import Base
     from distlab._studies.whatif.study import whatif
 
@@ -95,19 +102,6 @@ def add_common_options(parser: Parser, reps: str, seed: str) -> None:
     parser.add_argument("--format", choices=FORMATS, default="table", help="how to print (default table)")
     parser.add_argument("--html", metavar="OUT.html", help="write a page that works offline")
     parser.add_argument("--progress", action="store_true", help="show a progress bar")
-
-
-def _check_page(text: str | None) -> None:
-    """A page that cannot be written is refused before anything runs."""
-    if text is None:
-        return
-    path = Path(text)
-    if path.is_dir() or not path.name:
-        raise Mistake(f"--html {text}: this is a directory, not a file")
-    if not path.parent.is_dir():
-        raise Mistake(f"--html {text}: there is no directory {path.parent}")
-    if not os.access(path.parent, os.W_OK):
-        raise Mistake(f"--html {text}: it cannot be written")
 
 
 def _variants(args: argparse.Namespace) -> dict[str, dict[str, str]] | None:

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 from distlab._outputs.warned import make_records
 from distlab.cli import options, whatif
-from distlab.cli.terminal import PROG, Parser, write_json, write_rows
+from distlab.cli.terminal import PROG, Parser, reserve_outputs, write_json, write_rows
 
 if TYPE_CHECKING:
     from distlab._studies.kafka.report import KafkaWhatIf
@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 def command(argv: list[str]) -> int:
     """Read the files, run the failures, print, write the page."""
     args = _parser().parse_intermixed_args(argv)
-    whatif._check_page(args.html)
+    reserve_outputs(args)
     from distlab._real.products.kafka.settings import ROLES
     from distlab._studies.kafka.study import whatif_kafka
 

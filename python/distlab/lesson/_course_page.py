@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from distlab._base import curriculum, editions, style, syllabus
+from distlab._base.files import write_bytes
 from distlab._markup.markup import escape
 from distlab.lesson import _figure, _page, _sources
 from distlab.lesson._export import HIDDEN, PNG
@@ -112,7 +113,7 @@ class CoursePage:
         for cell in cells:
             if plot and cell.cell_type == "markdown" and (answer := ANSWER.search(cell.source)):
                 name = f"{self.stem}-slide.png"
-                (folder / name).write_bytes(self._slide(base64.b64decode(plot[0]), _finding(answer[2])))
+                write_bytes(folder / name, [self._slide(base64.b64decode(plot[0]), _finding(answer[2]))])
                 link = f'<p><a download href="{escape(name)}">This lesson on one slide</a></p>'
                 cell.source = cell.source.replace(answer[0], f"{answer[1]}{answer[2]}\n{link}\n</details>")
                 return

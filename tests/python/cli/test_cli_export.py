@@ -8,6 +8,7 @@ import pytest
 
 import distlab as dl
 from distlab import _core, cli
+from distlab._base import files
 from distlab._outputs import save
 from distlab._traces import export
 
@@ -242,9 +243,9 @@ def test_a_file_is_never_written_over_itself_and_others_are(inside, saved, tmp_p
 
 def test_a_writer_that_fails_leaves_the_old_file(inside, saved, tmp_path, monkeypatch):
     def half(_result, path):
-        with open(path, "w") as file:
-            file.write("half")
-        raise OSError("the disk is full")
+        with files.writing(path) as file:
+            file.write(b"half")
+            raise OSError("the disk is full")
 
     monkeypatch.setitem(save.WAYS, ".csv", ("", half))
     (tmp_path / "s.csv").write_text("old")

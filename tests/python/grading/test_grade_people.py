@@ -221,4 +221,4 @@ def test_the_table_and_the_guesses_have_the_same_people(tmp_path, monkeypatch, c
     assert people.UNLISTED in page.partition("<h2>Notes</h2>")[2]
     assert len(lessons.gathered([Path("in")], listed=listed)) == 3
     assert cli.main(["grade", "in", "--class-list", "list.csv", "--output", "list"]) == cli.EXIT_MISTAKE
-    assert "would overwrite the class list" in capsys.readouterr().err
+    assert "list.csv: this is the file to read" in capsys.readouterr().err

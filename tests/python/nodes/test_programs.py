@@ -252,9 +252,15 @@ while m := read():
 
 
 def test_a_failure_at_init_replaces_the_files_of_an_earlier_run(tmp_path):
-    files = [tmp_path / name for name in ("n4.log", "history.edn", "results.json", "messages.html")]
+    starts = {
+        "n4.log": "[0.000] ",
+        "history.edn": "{:process ",
+        "results.json": '{"valid": true, "broken": ',
+        "messages.html": "distlabDiagram(",
+    }
+    files = [tmp_path / name for name in starts]
     for file in files:
-        file.write_text("of an earlier run")
+        file.write_text(f"{starts[file.name]}of an earlier run")
     flags = ["-w", "broadcast", "--init-timeout=0.05", "--store", str(tmp_path)]
     assert cli.main(["maelstrom", *flags, "--bin", "sleep", "--", "1000"]) == 1
     assert not any(b"of an earlier run" in file.read_bytes() for file in files)

@@ -19,6 +19,7 @@ import numpy as np
 
 from distlab._base import browser
 from distlab._base.checks import need, warn
+from distlab._base.files import write_bytes
 from distlab._base.notices import Notice
 
 POLICIES = {
@@ -78,8 +79,7 @@ def miss_ratios(requests: np.ndarray, warmup: int, jobs: Sequence[tuple[str, int
         paths = []
         for k, part in enumerate((requests[:warmup], requests[warmup:])):
             if len(part):
-                paths.append(os.path.join(folder, f"{k}.oracleGeneral"))
-                part.tofile(paths[-1])
+                paths.append(write_bytes(os.path.join(folder, f"{k}.oracleGeneral"), [part.tobytes()]))
         while len(ratios) < len(jobs):
             task = json.dumps([paths, 5 + 1e-4 * len(requests), jobs[len(ratios) :]])
             process = subprocess.run(

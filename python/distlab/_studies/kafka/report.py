@@ -16,7 +16,7 @@ from distlab._base.aliases import Array, FilePath
 from distlab._base.checks import one_of
 from distlab._base.codes import Word
 from distlab._base.descriptors import Column
-from distlab._base.files import write_text
+from distlab._base.files import PAGE, write_text
 from distlab._markup import reading
 from distlab._markup.markup import escape
 from distlab._markup.report import Report, Table
@@ -419,7 +419,7 @@ class KafkaWhatIf(Judged):
 
     def save(self, path: FilePath) -> str:
         """Write the page to a file; returns the path."""
-        return write_text(path, [self.html()])
+        return write_text(path, [self.html()], PAGE)
 
     def __repr__(self) -> str:
         return self.summary()

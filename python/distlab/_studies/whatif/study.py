@@ -17,7 +17,7 @@ import numpy as np
 from distlab._base import doubts, notices, units
 from distlab._base.aliases import Array, Axes, FilePath, JsonObject
 from distlab._base.checks import short, unknown
-from distlab._base.files import check_ending, write_text
+from distlab._base.files import PAGE, check_ending, write_text
 from distlab._base.intervals import EXTREMES
 from distlab._diagnostics.studies import keeps_warnings, pass_on
 from distlab._engine.sweep import sweep
@@ -296,7 +296,7 @@ class WhatIf(Judged):
     def save(self, path: FilePath, recipe: str | None = None) -> str:
         """Write the page to a file; returns the path."""
         check_ending(path, "a page (.html)", dict.fromkeys((".png", ".svg", ".pdf"), "plot().save(path)"))
-        return write_text(Path(path), [self.html(recipe)])
+        return write_text(Path(path), [self.html(recipe)], PAGE)
 
     def __str__(self) -> str:
         return self.summary()
