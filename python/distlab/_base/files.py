@@ -368,7 +368,7 @@ def _find_descriptor(path: str) -> int | None:
 
 
 def _is_stream(path: str) -> bool:
-    """Whether a name stands for a pipe, a device or an open descriptor, which are written but not replaced."""
+    """Whether a name stands for a pipe, a device or an open descriptor, which cannot be replaced."""
     return os.path.exists(path) and (not os.path.isfile(path) or _find_descriptor(path) is not None)
 
 
@@ -445,11 +445,13 @@ def _copy_rights(old: str, new: str) -> None:
     """Give a file the owner, group and permissions of another, as far as the user and file system allow."""
     import shutil
 
-    wanted, given = os.stat(old), os.stat(new)
-    if sys.platform != "win32" and (wanted.st_uid, wanted.st_gid) != (given.st_uid, given.st_gid):
+    if sys.platform != "win32":
+        wanted, given = os.stat(old), os.stat(new)
         with suppress(OSError):
-            os.chown(new, -1, wanted.st_gid)  # any member of the group may do this
-            os.chown(new, wanted.st_uid, -1)  # only root may do this
+            if given.st_gid != wanted.st_gid:
+                os.chown(new, -1, wanted.st_gid)  # any member of the group may do this
+            if given.st_uid != wanted.st_uid:
+                os.chown(new, wanted.st_uid, -1)  # only root may do this
     with suppress(OSError):
         shutil.copystat(old, new)
 

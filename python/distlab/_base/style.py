@@ -202,7 +202,11 @@ class Picture:
         """Write the plot to a file in the format of its extension: .png, .svg or .pdf."""
         target = Path(path)
         form = target.suffix.lstrip(".").lower()
-        metadata = {"png": {"Software": "distlab"}, "svg": {"Date": None}, "pdf": {"CreationDate": None}}
+        metadata: dict[str, dict[str, str | None]] = {
+            "png": {"Software": "distlab"},  # by which `distlab guesses` recognises its earlier output
+            "svg": {"Date": None},
+            "pdf": {"CreationDate": None},
+        }
         if form not in metadata:
             raise ValueError(
                 f"cannot save a picture as {target.name!r}: the file must end in .png, .svg or .pdf"

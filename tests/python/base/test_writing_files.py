@@ -3,6 +3,7 @@
 import contextlib
 import errno
 import functools
+import gc
 import io
 import json
 import os
@@ -145,12 +146,16 @@ WRITERS = {
 @pytest.mark.parametrize("writer", WRITERS)
 @pytest.mark.filterwarnings("ignore::distlab.DistlabWarning")
 @pytest.mark.usefixtures("capsys")  # keeps what is printed out of files
-def test_a_second_write_on_a_full_disk_is_reported_and_changes_nothing(writer):
+def test_a_second_write_on_a_full_disk_is_reported_and_changes_nothing(writer, monkeypatch):
     WRITERS[writer]()
     before = contents()
     largest = max(len(data) for name, data in before.items() if not name.startswith("class"))
     with room_for(largest - 200), pytest.raises(OSError, match=os.strerror(errno.EFBIG)):
         WRITERS[writer]()
+    if writer == "result.xlsx":  # openpyxl leaves its archive open, which would complain in a later test
+        with monkeypatch.context() as patch:
+            patch.setattr(sys, "unraisablehook", lambda _: None)
+            gc.collect()
     assert contents() == before
 
 
