@@ -7,7 +7,7 @@ import pytest
 
 from c_guides import c_blocks, output_of
 from distlab import cli
-from handing_in import Copy, rows_of
+from handing_in import TRUST, Copy, rows_of
 from manual_pages import DOCS, commands, run_page
 
 
@@ -16,9 +16,13 @@ def here(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
 
 
+def run_commands(page):
+    return [cli.main(words + TRUST if words[0] == "grade" else words) for words in commands(page)]
+
+
 def test_from_copies_to_grades():
     Copy("L01.06").record("(guess)", {"choice": ["never"]}).record("who", "0", "2").save(Path("handed_in/a"))
-    assert [cli.main(words) for words in commands("teaching.md")] == [0, 0, 0, 0]
+    assert run_commands("teaching.md") == [0, 0, 0, 0]
     row = rows_of("grades.csv")["a"]
     assert (row["right"], row["unaided"]) == ("1", "0")
     assert all(

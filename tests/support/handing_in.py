@@ -7,10 +7,14 @@ from pathlib import Path
 from distlab import _core, cli
 from distlab._base import curriculum, editions
 from distlab._base.editions import source_of
+from distlab._grading import confinement
 from distlab._grading.edition_tasks import TrustedLesson
 from distlab.cli import copies
 from distlab.lesson import _record
 from wrong_answers import read_wrong_answers
+
+CAN_CONFINE = not confinement.find_obstacle()
+TRUST = [] if CAN_CONFINE else ["--trust-class"]  # what a teacher adds to `distlab grade` on this system
 
 
 def code_cell(source, outputs=()):
@@ -80,5 +84,6 @@ def rows_of(path):
 
 def graded(folder, *options):
     """Run the command; its files go beside the folder."""
-    assert cli.main(["grade", str(folder), "--output", f"{folder}-grades", "--seed", "7", *options]) == 0
+    words = ["grade", str(folder), "--output", f"{folder}-grades", "--seed", "7", *TRUST, *options]
+    assert cli.main(words) == 0
     return rows_of(f"{folder}-grades.csv")

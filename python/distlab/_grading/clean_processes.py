@@ -39,6 +39,11 @@ def _has_packages(folder: str) -> bool:
     return is_of_python or Path(folder) == Path(HERE).parent or bool(glob.glob("*.*-info", root_dir=folder))
 
 
+def package_folders() -> list[str]:
+    """Return the entries of `sys.path` that hold Python's own library, distlab or installed packages."""
+    return list(filter(_has_packages, map(os.path.abspath, sys.path)))
+
+
 def python(
     call: str, argument: str, folder: str, stdin: Stream, stdout: Stream, *, leads: bool = True
 ) -> subprocess.Popen[bytes]:
@@ -48,10 +53,10 @@ def python(
     """
     browser.refuse("grading")
     settings = {name: value for name, value in os.environ.items() if name.startswith(NEEDED)}
-    settings["PYTHONPATH"] = os.pathsep.join(filter(_has_packages, map(os.path.abspath, sys.path)))
+    settings["PYTHONPATH"] = os.pathsep.join(package_folders())
     settings |= {"PYTHONHASHSEED": "0", "OPENBLAS_NUM_THREADS": "1", "MALLOC_ARENA_MAX": "1"}
     settings |= {"MPLBACKEND": "agg"} | dict.fromkeys(TEMPORARY, folder)
-    program = f"from {__package__} import clean_processes, limits, rules; {call}"
+    program = f"from {__package__} import clean_processes, confinement, limits, rules; {call}"
     return subprocess.Popen(
         [sys.executable, "-P", "-c", program, argument],
         cwd=folder,
@@ -73,7 +78,7 @@ def end_at_exit(child: subprocess.Popen[bytes]) -> None:
 def _template() -> tuple[subprocess.Popen[bytes], socket.socket]:
     parent_end, child_end = socket.socketpair(type=socket.SOCK_SEQPACKET)
     with child_end:
-        call = "clean_processes.fork_on_request(limits.run_job)"
+        call = "confinement.prepare(); clean_processes.fork_on_request(limits.run_job)"
         child = python(call, "", tempfile.gettempdir(), child_end.fileno(), subprocess.DEVNULL)
     end_at_exit(child)
     atexit.register(parent_end.close)

@@ -1,14 +1,15 @@
-"""Call functions in processes of their own, with limits on time and memory. This is no sandbox.
+"""Call functions in processes of their own, confined and with limits on time and memory.
 
 Each process starts in an empty temporary folder, has no input, and its output is discarded. It leads a
 process group, and the whole group is killed when it ends. The time limit is on processor time, so a busy
 machine does not use it up. Code that only waits is stopped by a wall-clock limit. Windows has only the
-wall-clock limit, and only Linux limits the memory.
+wall-clock limit, and only Linux limits the memory. `confinement.py` limits what the process can reach.
 
 Such a process is a judge: its job has the grader, the key and the hidden seeds. A learner's code runs in a
 second process with the same limits, which gets neither the job nor the teacher's environment and `sys.path`.
 The two never run at once, so on Linux they are pinned to one core: waking a second core would cost more than
-all the rest of a call between them.
+all the rest of a call between them. The judge is confined too, because it calls what the learner's process
+returns, and for some graders runs the learner's code itself.
 """
 
 from __future__ import annotations
@@ -31,7 +32,7 @@ from typing import IO, NamedTuple, NoReturn
 from distlab._base.aliases import JsonObject
 from distlab._base.checks import need
 from distlab._engine import processes
-from distlab._grading import answers, clean_processes
+from distlab._grading import answers, clean_processes, confinement
 from distlab._grading.link import Link
 from distlab._grading.values import ArrayChanged
 
@@ -60,6 +61,7 @@ class Limits(NamedTuple):
 
     seconds: float
     memory: int
+    is_confined: bool = True
 
     @property
     def clock(self) -> float:
@@ -176,6 +178,8 @@ def _impose_limits(limits: Limits) -> None:
         if sys.platform == "linux":
             pages = int(Path("/proc/self/statm").read_text(encoding="ascii").split()[0])
             lower(resource.RLIMIT_AS, pages * resource.getpagesize() + limits.memory)
+    if limits.is_confined:
+        confinement.confine()
 
 
 class Learner:

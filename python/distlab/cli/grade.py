@@ -10,7 +10,7 @@ from pathlib import Path
 
 from distlab._base import browser, files
 from distlab._base.checks import check_seed, need, real, size
-from distlab._grading import grades, limits, page, table
+from distlab._grading import confinement, grades, limits, page, table
 from distlab.cli import lessons
 from distlab.cli.terminal import EXIT_DONE, EXIT_INTERRUPTED, PROG, Mistake, Parser, _complain, write_rows
 
@@ -22,7 +22,7 @@ def _parser() -> Parser:
     parser = Parser(
         prog=f"{PROG} grade",
         description="Grade handed-in lessons into one table, and show which task the class found hard.\n"
-        "Learners' code runs with limits on time and memory, but with your rights: this is no sandbox.",
+        "Learners' code reads only Python and a temporary folder, writes only there, and has no network.",
     )
     add = parser.add_argument
     add(
@@ -36,7 +36,23 @@ def _parser() -> Parser:
     add("--seed", type=int, help="repeat a grading with its hidden seeds (default: new ones)")
     add("--seconds", type=float, default=60, help="processor time for one answer (default: 60)")
     add("--memory", default="1GiB", help="memory for one answer (default: 1GiB)")
+    add("--trust-class", action="store_true", help="run learners' code unconfined, with all your rights")
     return parser
+
+
+def _check_confinement(folder: Path) -> None:
+    """Raise Mistake unless the learners' code can be kept from the teacher's files and from `folder`."""
+    if obstacle := confinement.find_obstacle():
+        raise Mistake(
+            f"this system cannot confine the learners' code: {obstacle}. The code could read and change your "
+            "files, and use the network. Grade on another system, or add --trust-class if you trust the class"
+        )
+    for path in confinement.list_readable_paths():
+        if folder.resolve().is_relative_to(path):
+            raise Mistake(
+                f"the learners' code could read the other hand-ins, because {path} also holds libraries "
+                "that it may import. Move them out of that folder"
+            )
 
 
 def _skipped_file_lines(gradebook: grades.Grades) -> list[str]:
@@ -86,7 +102,9 @@ def command(argv: list[str]) -> int:
     args = _parser().parse_args(argv)
     browser.refuse("distlab grade")
     seed = secrets.randbelow(10**9) if args.seed is None else check_seed(args.seed)
-    answer_limits = limits.Limits(real("--seconds", args.seconds, 1, 86_400), size("--memory", args.memory))
+    answer_limits = limits.Limits(
+        real("--seconds", args.seconds, 1, 86_400), size("--memory", args.memory), not args.trust_class
+    )
     stem = files.check_path(args.output).removesuffix(".csv").removesuffix(".html")
     files.check_folder(stem)
     need("cloudpickle", "notebooks")
@@ -101,6 +119,8 @@ def command(argv: list[str]) -> int:
         raise Mistake(
             f"nothing to grade in {args.folder}. {'; '.join(_skipped_file_lines(gradebook)) or 'It is empty'}"
         )
+    if answer_limits.is_confined:
+        _check_confinement(folder)
     if limits.unenforced():
         _complain(f"warning: {limits.unenforced()}", 0)
     try:

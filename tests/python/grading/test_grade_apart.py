@@ -23,10 +23,10 @@ from distlab._grading import clean_processes, edition_tasks, limits, rules
 from distlab._grading.link import HEADER, Broken, Link
 from distlab.lesson import Finding, Goal, _lab_tasks, _sources
 from distlab.lesson.labs.github_2023 import GitHub2023
-from handing_in import Copy
+from handing_in import CAN_CONFINE, Copy
 from wrong_answers import read_wrong_answers
 
-ALLOWED = limits.Limits(60, 2**30)
+ALLOWED = limits.Limits(60, 2**30, CAN_CONFINE)
 
 
 NUMPY = "import numpy as np"
@@ -462,7 +462,8 @@ def f():
     rule = rule_of(lambda f: Finding(Goal("Found", f(), at_most=0)))
     rule = rule._replace(lesson=["KEY = 'withheld answer'"])
     jobs = [partial(grade, rule, [looks], [5]) for grade in (rules.grade_code, rules.grade_together)]
-    assert [found["result"] for _, found in sorted(limits.results(jobs, ALLOWED))] == ["right", "wrong"]
+    allowed = ALLOWED._replace(is_confined=CAN_CONFINE and forks)  # a system without forks cannot confine
+    assert [found["result"] for _, found in sorted(limits.results(jobs, allowed))] == ["right", "wrong"]
 
 
 def test_an_answer_that_reads_the_key_gets_none():

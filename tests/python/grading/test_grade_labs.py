@@ -6,7 +6,7 @@ from distlab._grading import grades, handed_in, labs
 from distlab._grading.limits import Limits
 from distlab.lesson.labs.slack_2022 import Slack2022
 from distlab.lesson.labs.wikipedia_2009 import Wikipedia2009
-from handing_in import Copy, graded
+from handing_in import CAN_CONFINE, Copy, graded
 
 LAB = "lab-slack-2022"
 RIGHT = {"web.max_attempts": 10, "router.timeout": 0.3, "router.workers": 12, "router.queue": 5}
@@ -67,7 +67,7 @@ def test_code_is_graded_for_the_recorded_name(tmp_path, written):
     for path in tmp_path.rglob("*.ipynb"):
         text = path.read_text(encoding="utf-8").replace(r"name=\"\"", f"name={written!r}")
         path.write_text(text.replace(".answer(design)", f".answer({design})"), encoding="utf-8")
-    found = grades.prepared(tmp_path, 1, Limits(60, 2**30))
+    found = grades.prepared(tmp_path, 1, Limits(60, 2**30, CAN_CONFINE))
     grades.grade(found)
     assert len({Wikipedia2009(name).workers for name in ("Ann", "Bo", "")}) == 3
     for lab in map(Wikipedia2009, ("Ann", "Bo")):

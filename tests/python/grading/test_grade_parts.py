@@ -19,7 +19,7 @@ from distlab._base.checks import need
 from distlab._grading import cells, edition_tasks, handed_in, limits, rules
 from distlab.lesson import Finding, Goal, classroom
 from distlab.lesson.graders import seeds
-from handing_in import Copy, graded, key_of, rows_of
+from handing_in import CAN_CONFINE, TRUST, Copy, graded, key_of, rows_of
 from jupyter_driving import until
 
 RAFT, CUTS = "02_raft_overview", "06_network_partitions"
@@ -299,28 +299,28 @@ def test_a_process_has_an_empty_folder_and_leaves_nothing_behind():
         sleeper = subprocess.Popen([sys.executable, "-c", "import time; time.sleep(600)"])
         return {"folder": os.getcwd(), "files": os.listdir(), "pid": sleeper.pid}
 
-    ((_, found),) = limits.results([job], limits.Limits(60, 2**30))
+    ((_, found),) = limits.results([job], limits.Limits(60, 2**30, CAN_CONFINE))
     assert found["files"] == [] and not os.path.exists(found["folder"])
     until(lambda: has_ended(found["pid"]))
 
 
 def test_code_that_waits_is_ended_by_the_clock(monkeypatch):
     monkeypatch.setattr(limits, "START", 0)
-    ((_, found),) = limits.results([partial(time.sleep, 600)], limits.Limits(0.1, 2**30))
+    ((_, found),) = limits.results([partial(time.sleep, 600)], limits.Limits(0.1, 2**30, CAN_CONFINE))
     assert found["result"] == "too slow"
 
 
 @on_linux
 @pytest.mark.interrupt
-def test_ctrl_c_ends_the_learners_code_and_keeps_the_grades(tmp_path):
-    mark = tmp_path / "pid"
-    waits = f"import os, time\ndef outgoing(*_):\n    os.mkdir(f'{mark}{{os.getpid()}}'); time.sleep(600)"
+def test_ctrl_c_ends_the_learners_code_and_keeps_the_grades(tmp_path, monkeypatch):
+    monkeypatch.setenv("TMPDIR", str(tmp_path))  # where the code gets its own folder
+    waits = "import os, time\ndef outgoing(*_):\n    os.mkdir(f'pid{os.getpid()}'); time.sleep(600)"
     Copy("L08.03").write(waits).save(tmp_path / "in/ada")
     Copy("L01.06").record("who", "2").save(tmp_path / "in/ada")
     command = [sys.executable, "-m", "distlab", "grade", tmp_path / "in", "--output", tmp_path / "grades"]
-    with interrupts.heard(), subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as grading:
+    with interrupts.heard(), subprocess.Popen(command + TRUST, stdout=subprocess.PIPE, text=True) as grading:
         try:
-            (running,) = until(lambda: list(tmp_path.glob("pid*")))
+            (running,) = until(lambda: list(tmp_path.glob("distlab-grade-*/work/pid*")))
         finally:
             grading.send_signal(signal.SIGINT)
         assert "not graded" in grading.communicate(timeout=120)[0]

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 import transcripts
-from distlab._grading import limits, rules
+from distlab._grading import confinement, limits, rules
 from distlab.lesson.graders import seeds
 from handing_in import Copy, code_cell
 
@@ -32,6 +32,7 @@ def without_processes(monkeypatch):
     monkeypatch.setattr(rules, "_timed", lambda rule, program, is_apart: timed(rule, program, False))
     monkeypatch.setattr(limits, "results", lambda jobs, _: ((k, job()) for k, job in enumerate(jobs)))
     monkeypatch.setattr(limits, "unenforced", str)
+    monkeypatch.setattr(confinement, "find_obstacle", str)
     yield
     seeds.use(0)
 
