@@ -10,8 +10,8 @@ import numpy as np
 import pytest
 
 import distlab as dl
+from distlab._real import durations, records, witness_scores
 from distlab._real import product as reads
-from distlab._real import records, witness_scores
 from distlab._real.products import PRODUCTS
 
 pytestmark = pytest.mark.may_warn("left_out", "unsettled")
@@ -107,7 +107,7 @@ def test_a_preset_survives_copies():
 @pytest.mark.former_defaults
 def test_a_list_of_a_setting_is_an_axis_of_all_that_it_decides():
     swept = dl.sweep(dl.preset("etcd", settings={"--election-timeout": [500, 2000]}, duration=12), reps=1)
-    single = [dl.run(dl.preset("etcd", settings={"ELECTION_TIMEOUT": v}, duration=12)) for v in ("500", "2s")]
+    single = [dl.run(dl.preset("etcd", settings={"ELECTION_TIMEOUT": v}, duration=12)) for v in ("500", 2000)]
     assert swept.coords["election_timeout"].tolist() == [500, 2000]
     assert swept.fingerprints.ravel().tolist() == [run.fingerprint for run in single]
 
@@ -128,7 +128,7 @@ def test_a_wrong_setting_is_one_clear_error(settings, error, text):
 
 
 def test_values_are_read_as_files_of_settings_have_them():
-    assert [reads.duration("ms")(value) for value in (250, "250", "'250ms'", "0.25s")] == [0.25] * 4
+    assert [durations.postgresql()(value) for value in (250, "250", "'250ms'", "0.25s")] == [0.25] * 4
     assert [reads.switch(value) for value in ("ON", True, 1, "no", 0)] == [True] * 3 + [False] * 2
     assert reads.word("on", "remote_apply")("Remote_Apply") == "remote_apply"
     for read, value in (

@@ -11,7 +11,7 @@ from functools import cached_property
 from typing import Any, NamedTuple
 
 from distlab._base import notices
-from distlab._base.checks import naming, seconds, short, suggestion
+from distlab._base.checks import naming, short, suggestion
 from distlab._core import UnknownNameError
 from distlab._real.omissions import Omission
 
@@ -30,6 +30,7 @@ class Setting:
     `default` is written as in the product's manual; None means "not set", and is not parsed. `parameters` are
     the model parameters that the setting determines. `note` is a one-sentence caveat. If distlab invented the
     name, `in_product` names the counterpart in the product, in parentheses if that is not a setting.
+    `alias_unit` is the unit of a time whose aliases take a plain integer, and whose name does not.
     """
 
     name: str
@@ -39,6 +40,15 @@ class Setting:
     note: str = ""
     aliases: tuple[str, ...] = ()
     in_product: str = ""
+    alias_unit: str = ""
+
+    def respell(self, key: str, written: object) -> object:
+        """Return a value that was written for `key`, as it is written for the setting's own name."""
+        if not self.alias_unit or letters(key) == letters(self.name) or not isinstance(written, str):
+            return written
+        if not re.fullmatch("[0-9]+", unquoted_text(written)):
+            raise ValueError(f"{key}: expected a whole number of {self.alias_unit}, not {short(written)}")
+        return unquoted_text(written) + self.alias_unit
 
     def value(self, written: object) -> Any:
         """Parse a value as it was written, ignoring a trailing comment."""
@@ -178,7 +188,7 @@ def one_typo_apart(a: str, b: str) -> bool:
     return a[1:] in (b, b[1:]) or a == b[1:] or a[1::-1] + a[2:] == b
 
 
-def _unquoted_text(value: object) -> str:
+def unquoted_text(value: object) -> str:
     """Return a setting's value as text, without surrounding quotes."""
     text = str(value).strip()
     return text[1:-1].strip() if len(text) > 1 and text[0] == text[-1] and text[0] in "'\"" else text
@@ -189,7 +199,7 @@ def number(low: float = 0, high: float = math.inf) -> Callable[[object], float]:
 
     def read(value: object) -> float:
         try:
-            parsed = float(_unquoted_text(value))
+            parsed = float(unquoted_text(value))
         except ValueError:
             raise ValueError(f"expected a number, not {short(value)}") from None
         if not (low <= parsed <= high and math.isfinite(parsed)):
@@ -212,37 +222,11 @@ def count(low: int = 0, high: float = math.inf) -> Callable[[object], int]:
     return read
 
 
-def duration(unit: str) -> Callable[[object], float]:
-    """A reader of times that returns seconds. A bare number has the product's unit, such as "ms"."""
-
-    def read(value: object) -> float:
-        text = _unquoted_text(value)
-        parsed = seconds("the time", text + unit if re.fullmatch(r"[-+.\d]+(e[-+]?\d+)?", text) else text)
-        if not 0 <= parsed < math.inf:
-            raise ValueError(f"expected a time of 0 or more, not {short(value)}")
-        return parsed
-
-    return read
-
-
-def proxy_duration(unit: str) -> Callable[[object], float]:
-    """A reader of times for HAProxy and nginx, which write "m" for minutes. It returns seconds."""
-    return lambda value: duration(unit)(re.sub(r"(?<=\d)m$", "min", _unquoted_text(value)))
-
-
-def go_duration(value: object) -> float:
-    """Read a time as Go writes it, such as 1m30s. A bare number is in seconds."""
-    text = _unquoted_text(value)
-    if not re.fullmatch(r"([\d.]+(h|ms|m|s))+", text):
-        return duration("s")(value)
-    return sum(map(proxy_duration("s"), re.findall(r"[\d.]+[a-z]+", text)))
-
-
 def word(*known: str) -> Callable[[object], str]:
     """Return a parser that accepts one of these words in any case. True and False mean "on" and "off"."""
 
     def read(value: object) -> str:
-        text = ("on" if value else "off") if isinstance(value, bool) else _unquoted_text(value)
+        text = ("on" if value else "off") if isinstance(value, bool) else unquoted_text(value)
         for name in known:
             if letters(name) == letters(text):
                 return name
@@ -253,7 +237,7 @@ def word(*known: str) -> Callable[[object], str]:
 
 def switch(value: object) -> bool:
     """Read on or off, true or false, yes or no, 1 or 0."""
-    is_on = SWITCHES.get(_unquoted_text(value).casefold())
+    is_on = SWITCHES.get(unquoted_text(value).casefold())
     if is_on is None:
         raise ValueError(f"expected on or off, not {short(value)}")
     return is_on

@@ -26,7 +26,7 @@ CASES = [
     ("haproxy", "hash-type", ["consistent"], {"balance": HASHED["balance"]}),
     ("haproxy", "status", [503], {"retry-on": ["none", "conn-failure", "503", "empty-response 503"]}),
     ("haproxy", "option redispatch", ["on", 1], {"retries": [0, 1, 3]} | HASHED),
-    ("haproxy", "timeout connect", ["999ms", "1s", "1.5s"], {"check": ["on"], "timeout check": [0, "1s"]}),
+    ("haproxy", "timeout connect", ["999ms", "1s", "1500ms"], {"check": ["on"], "timeout check": [0, "1s"]}),
     (
         "rabbitmq",
         "prefetch_count",

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
+from distlab._real import durations
 from distlab._real.configuration.reading import (
     DEPTH_MAX,
     Entry,
@@ -140,6 +141,15 @@ def _collect_backends(reading: Reading, entries: list[Entry]) -> tuple[dict[str,
     ), latest_defaults
 
 
+def _note_ignored_parts_of_times(reading: Reading) -> None:
+    """Add a note for each time such as 1m30s, of which HAProxy reads only the first number and unit."""
+    values = {name: entry.value for name, entry in reading.taken.items()} | reading.own
+    for name, value in values.items():
+        match = re.fullmatch(durations.HAPROXY, str(value))
+        if match and match[3] and reading.product.setting(name).read is durations.haproxy:
+            reading.notes.append(f"HAProxy reads {name} {value} as {match[1]}{match[2]}.")
+
+
 def haproxy(reading: Reading, entries: list[Entry]) -> None:
     """Read the chosen backend into `reading`. A server inherits the default-server lines before it."""
     backends, defaults = _collect_backends(reading, entries)
@@ -171,8 +181,9 @@ def haproxy(reading: Reading, entries: list[Entry]) -> None:
     reading.take(() if servers else default_server_options.values())
     if name is None and not reading.taken:
         reading.lacks = "backend"
-        return
-    _take_servers(reading, servers)
+    else:
+        _take_servers(reading, servers)
+    _note_ignored_parts_of_times(reading)
     if name is not None and mode != "http":
         reading.notes.append(LAYER_4_NOTE)
 

@@ -123,7 +123,7 @@ def _read_mapping(reading: Reading, source: Mapping[Any, Any], scope: tuple[str,
         elif setting.name in preset_settings:
             raise ValueError(f"the setting {setting.name} is given twice")
         else:
-            preset_settings[setting.name] = value
+            preset_settings[setting.name] = setting.respell(key, value)
     reading.own |= preset_settings
     reading.is_whole |= is_nested
     if not is_nested and all(entry.key in source for entry in entries):

@@ -12,7 +12,7 @@ from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from typing import Any, NamedTuple
 
-from distlab._base.checks import short
+from distlab._base.checks import naming, short
 from distlab._base.descriptors import describe
 from distlab._base.files import LEGACY, text_of
 from distlab._readers import trees, variables
@@ -165,7 +165,8 @@ class Reading:
         """
         for entry in entries:
             if setting := self.product.find(entry.key):
-                self.taken[setting.name] = entry
+                with naming(entry.origin):
+                    self.taken[setting.name] = entry._replace(value=setting.respell(entry.key, entry.value))
             else:
                 self.unused.append(entry)
 

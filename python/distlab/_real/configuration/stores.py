@@ -6,6 +6,8 @@ import os
 import re
 from collections.abc import Iterator, Mapping
 
+from distlab._base.checks import naming
+from distlab._real import durations
 from distlab._real.configuration.reading import Entry, Reading, lines, text_at, unquoted, value_of
 from distlab._real.product import SWITCHES, letters
 
@@ -15,6 +17,8 @@ GROUPS = {  # the groups of my.cnf that each server reads
     "MySQL": ("", "mysqld", "server"),
     "MariaDB": ("", "mysqld", "server", "mariadb", "mariadbd", "client-server", "galera"),
 }
+# Without quotes, postgresql.conf allows a unit only directly after a whole number, and no 1e3 (guc-file.l).
+NEEDS_QUOTES = re.compile(r"\s*\w++[\s=]++(\d+[eE]\d|(\d*\.\d+|\d+\s)\s*(us|ms|s|min|h|d)\b)")
 PATRONI_LOCAL_KEY = re.compile(r"scope$|(bootstrap|restapi)\.")  # only in Patroni's local file
 # Patroni accepts these only in its cluster-wide configuration, not in the local file.
 SHARED_ONLY = ("synchronous_mode", "synchronous_node_count")
@@ -101,6 +105,12 @@ def _named_variables(entries: list[Entry]) -> Iterator[Entry]:
             yield entry._replace(key=item[1] + name)
 
 
+def _nanoseconds_as_duration(entry: Entry) -> Entry:
+    """Rewrite a time of etcd's YAML as its flag has it. There it is a time.Duration (embed/config.go)."""
+    with naming(f"{entry.origin}: {entry.key}"):
+        return entry._replace(value=f"{durations.whole('nanoseconds', 0, durations.LONG_MAX)(entry.value)}ns")
+
+
 def etcd(reading: Reading, entries: list[Entry]) -> None:
     """Read etcd's settings into `reading`, counting a member with several peer URLs only once."""
     members: dict[str, list[Entry]] = {}
@@ -116,6 +126,8 @@ def etcd(reading: Reading, entries: list[Entry]) -> None:
             if key == "initialcluster" and text and all("=" in part for part in text.split(",") if part):
                 names = {part.partition("=")[0].strip() for part in text.split(",") if part}
                 entry = entry._replace(key="members", value=len(names))
+            elif key == "backendbatchinterval" and original.key == "backend-batch-interval" and entry.line:
+                entry = _nanoseconds_as_duration(entry)
             elif key == "configfile":
                 reading.missing.append((entry.origin, text))
             if text and reading.product.find(entry.key) and not (key == "endpoints" and ":" in text):
@@ -195,7 +207,11 @@ def redis(reading: Reading, entries: list[Entry]) -> None:
 def postgresql_conf(reading: Reading, text: str, path: str) -> Iterator[Entry]:
     """Yield the entries of postgresql.conf, followed by those that ALTER SYSTEM wrote."""
     endings = {"include": "", "include_if_exists": "", "include_dir": "/*.conf"}
+    raw_lines = text.split("\n")
     for entry in _lines_with_includes(reading, text, path, endings):
+        is_modelled_here = entry.path == path and reading.product.find(entry.key)
+        if is_modelled_here and NEEDS_QUOTES.match(raw_lines[entry.line - 1]):
+            raise ValueError(f"{entry.origin}: {entry.key}: expected quotes around {entry.text}")
         octal = re.fullmatch(r"(0[0-7]{1,11})( *[a-z]*)", entry.text)
         is_integer = not entry.key.lower().endswith("_cost")
         yield entry._replace(value=f"{int(octal[1], 8)}{octal[2]}") if octal and is_integer else entry

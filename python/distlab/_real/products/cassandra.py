@@ -11,15 +11,14 @@ import re
 from typing import Any
 
 from distlab._base.checks import short
+from distlab._real import durations
 from distlab._real.omissions import CRASHES, SILENT, Omission, fault, given, result
 from distlab._real.product import (
     Product,
     Setting,
     Values,
     count,
-    duration,
     number,
-    proxy_duration,
     switch,
     word,
 )
@@ -91,6 +90,12 @@ def _derive_cluster(values: Values) -> dict[str, Any]:
     }
 
 
+def _time_setting(name: str, default: str, milliseconds_max: int, parameter: str, note: str = "") -> Setting:
+    """Make a time of cassandra.yaml. Under its name from before 4.1, it is a number of milliseconds."""
+    read = durations.cassandra(milliseconds_max)
+    return Setting(name, default, read, (parameter,), note, (f"{name}_in_ms",), alias_unit="ms")
+
+
 SETTINGS = (
     Setting(
         "nodes", 3, count(1, 64), ("nodes",), "In one data centre.", in_product="(the size of the cluster)"
@@ -115,7 +120,7 @@ SETTINGS = (
     Setting(
         "basic.request.timeout",
         "2s",
-        duration("ms"),
+        durations.hocon,
         ("op_timeout",),
         "Of the Java driver. A write that timed out may still take effect.",
     ),
@@ -127,7 +132,7 @@ SETTINGS = (
         ("hedge_quantile",),
         "Of the table: NONE, or the percentile of latencies after which a read asks one more replica.",
     ),
-    Setting("gc_grace_seconds", 864_000, count(), ("gc_grace",), "Of the table."),
+    Setting("gc_grace_seconds", 864_000, durations.whole("seconds"), ("gc_grace",), "Of the table."),
     Setting(
         "phi_convict_threshold",
         8,
@@ -135,24 +140,22 @@ SETTINGS = (
         ("failure_timeout",),
         "A node counts as down after 2.3 s of silence for each unit, even if its process was killed.",
     ),
-    Setting(
+    _time_setting(
         "write_request_timeout",
         "2000ms",
-        proxy_duration("ms"),
-        ("replica_timeout",),
+        durations.LONG_MAX,
+        "replica_timeout",
         "After this time, a coordinator keeps a hint, and a replica ignores the write.",
-        ("write_request_timeout_in_ms",),
     ),
-    Setting(
+    _time_setting(
         "read_request_timeout",
         "5000ms",
-        proxy_duration("ms"),
-        ("read_timeout",),
+        durations.LONG_MAX,
+        "read_timeout",
         "Only after this time does a silent replica count as slow.",
-        ("read_request_timeout_in_ms",),
     ),
     Setting("hinted_handoff_enabled", "true", switch, ("hint_ttl",), "Hints are sent in rounds, every 10 s."),
-    Setting("max_hint_window", "3h", proxy_duration("ms"), ("hint_ttl",), aliases=("max_hint_window_in_ms",)),
+    _time_setting("max_hint_window", "3h", durations.INT_MAX, "hint_ttl"),
     Setting(
         "dynamic_snitch",
         "true",
@@ -168,13 +171,7 @@ SETTINGS = (
         ("flush_interval",),
         "With periodic, a power cut loses a node's writes since its last fsync; a killed process does not.",
     ),
-    Setting(
-        "commitlog_sync_period",
-        "10000ms",
-        proxy_duration("ms"),
-        ("flush_interval",),
-        aliases=("commitlog_sync_period_in_ms",),
-    ),
+    _time_setting("commitlog_sync_period", "10000ms", durations.INT_MAX, "flush_interval"),
 )
 
 OMISSIONS = (

@@ -9,6 +9,7 @@ import re
 from typing import Any
 
 from distlab._base.checks import warn
+from distlab._real import durations
 from distlab._real.omissions import (
     CRASHES,
     CUT_OFF,
@@ -22,18 +23,22 @@ from distlab._real.omissions import (
     result,
     result_of_service,
 )
-from distlab._real.product import Product, Setting, Values, count, duration, go_duration, switch, word
+from distlab._real.product import Product, Setting, Values, count, switch, word
 
 ELECTION_TIMEOUT = Setting(
     "election-timeout",
     1000,
-    duration("ms"),
+    durations.go_milliseconds,
     ("election_timeout",),
     "In ms, rounded down to whole heartbeats. Each member waits for 1 to 2 times as long, drawn anew "
     "in each term.",
 )
 HEARTBEAT_INTERVAL = Setting(
-    "heartbeat-interval", 100, duration("ms"), ("heartbeat_interval",), "In ms; about one round trip."
+    "heartbeat-interval",
+    100,
+    durations.go_milliseconds,
+    ("heartbeat_interval",),
+    "In ms; about one round trip.",
 )
 MEMBERS = Setting(
     "members",
@@ -67,11 +72,8 @@ def _as_flag(name: str) -> str:
 def timers(values: Values) -> dict[str, float]:
     """Return the heartbeat interval and the election timeout, which etcd rounds down to whole heartbeats."""
     timeout, tick = (round(values[timer.name] * 1000, 6) for timer in (ELECTION_TIMEOUT, HEARTBEAT_INTERVAL))
-    if tick == 0 or tick % 1 or timeout % 1:
-        raise ValueError(
-            "election-timeout and heartbeat-interval must be whole numbers of milliseconds above 0, "
-            f"not {timeout:g} and {tick:g}"
-        )
+    if tick == 0:
+        raise ValueError("heartbeat-interval must be above 0")
     if not 5 * tick <= timeout <= 50_000:
         raise ValueError(
             f"election-timeout must be at least 5 times heartbeat-interval ({tick:g} ms) and at most "
@@ -145,7 +147,7 @@ CLUSTER = Product(
         Setting(
             "command-timeout",
             "5s",
-            go_duration,
+            durations.go,
             ("op_timeout",),
             "Of etcdctl. A member itself gives up after 5 s and two election timeouts. "
             "A write that timed out may still be committed.",
@@ -160,7 +162,7 @@ CLUSTER = Product(
         Setting(
             "backend-batch-interval",
             "100ms",
-            go_duration,
+            durations.go,
             ("backend_interval",),
             "Time between commits of the backend database; 0 means the default.",
         ),
@@ -244,7 +246,7 @@ COORDINATION = Product(
         Setting(
             "ttl",
             60,
-            count(1),
+            durations.whole("seconds", 1),
             ("session_timeout",),
             "Of a lease, in seconds; 60 for concurrency.NewSession. etcd grants at least 1.5 election "
             "timeouts, rounded up.",
@@ -253,7 +255,7 @@ COORDINATION = Product(
         Setting(
             "etcd-compaction-interval",
             "5m",
-            go_duration,
+            durations.go,
             ("compaction",),
             "Of Kubernetes' API server; 0 means never. etcd by itself does not compact unless told to.",
             ("compaction-interval",),

@@ -8,6 +8,7 @@ from __future__ import annotations
 from typing import Any
 
 from distlab._base.checks import warn
+from distlab._real import durations
 from distlab._real.omissions import Omission, chosen, fault, given, result
 from distlab._real.product import (
     Product,
@@ -15,7 +16,6 @@ from distlab._real.product import (
     Setting,
     Values,
     count,
-    go_duration,
     note_idle,
     number,
     switch,
@@ -36,11 +36,16 @@ RETRY_THROTTLING = ("maxTokens", "tokenRatio")
 EJECTION_SETTINGS = ("interval", "baseEjectionTime", "maxEjectionPercent", "stdevFactor", "requestVolume")
 
 
-def _read_time(value: object) -> float:
-    seconds = go_duration(value)
+def _read_time(value: object, read: durations.Reader = durations.protobuf) -> float:
+    seconds = read(value)
     if seconds == 0:
         raise ValueError("expected a time above 0")
     return seconds
+
+
+def _read_delay(value: object) -> float:
+    """Parse a time of Go's backoff.Config, which is no part of a service config."""
+    return _read_time(value, durations.go)
 
 
 def _read_ratio(value: object) -> float:
@@ -162,7 +167,7 @@ SETTINGS = (
         "Backoff",
         "BaseDelay",
         "1s",
-        _read_time,
+        _read_delay,
         "reconnect_backoff",
         "Of Go's ConnectParams; 1 s by default.",
     ),
@@ -170,7 +175,7 @@ SETTINGS = (
         "Backoff",
         "MaxDelay",
         "120s",
-        _read_time,
+        _read_delay,
         "reconnect_backoff_max",
         "Of Go's ConnectParams. A server that is back can go unused for about this long.",
     ),

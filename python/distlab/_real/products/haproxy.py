@@ -7,8 +7,9 @@ import re
 from typing import Any
 
 from distlab._base.checks import short, warn
+from distlab._real import durations
 from distlab._real.omissions import Omission, chosen, fault, given, result, setting
-from distlab._real.product import Product, Setting, Values, count, note_idle, proxy_duration, switch, word
+from distlab._real.product import Product, Setting, Values, count, note_idle, switch, word
 from distlab._real.products.proxies import MOSTLY_IDLE, OMISSIONS, error_status
 
 RING_POINTS = 16  # points on the hash ring for each unit of weight
@@ -19,7 +20,7 @@ UNMODELLED_FAILURES = ("junk-response", "0rtt-rejected")  # the model's servers 
 RETRYABLE = (*FAILURES, "500", "502", "503", "504")
 HASHES = ("source", "uri", "url_param", "hdr", "hash")
 ALGORITHMS = word("roundrobin", "static-rr", "leastconn", "random", *HASHES)
-TIME = proxy_duration("ms")
+TIME = durations.haproxy
 
 
 def _read_version(value: object) -> tuple[int, int]:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
+from distlab._real import durations
 from distlab._real.omissions import Omission, given
 from distlab._real.product import (
     Product,
@@ -11,7 +12,6 @@ from distlab._real.product import (
     Setting,
     Values,
     count,
-    go_duration,
     note_idle,
     switch,
     word,
@@ -55,14 +55,14 @@ SUSPICION_MULT_MAX = 8  # memberlist awaits SuspicionMult - 2 confirmations; the
 
 
 def _positive_duration(value: object) -> float:
-    seconds = go_duration(value)
+    seconds = durations.go(value)
     if seconds == 0:
         raise ValueError("expected a time above 0")
     return seconds
 
 
 def _gossip_interval(value: object) -> float:
-    seconds = go_duration(value)
+    seconds = durations.go(value)
     if seconds == 0:
         raise ValueError("expected a time above 0; to come close to no gossip, give one longer than the run")
     return seconds
@@ -83,17 +83,17 @@ PROFILE_SETTINGS = (
     _profile_setting("GossipInterval", _gossip_interval, "period"),
     _profile_setting("GossipNodes", count(1, 100), "fanout"),
     _profile_setting(
-        "GossipToTheDeadTime", go_duration, "gossip_to_dead", "After that, a dead member is forgotten."
+        "GossipToTheDeadTime", durations.go, "gossip_to_dead", "After that, a dead member is forgotten."
     ),
     _profile_setting(
-        "PushPullInterval", go_duration, "sync_interval", "It grows above 32 members; 0 means never."
+        "PushPullInterval", durations.go, "sync_interval", "It grows above 32 members; 0 means never."
     ),
     _profile_setting("TCPTimeout", _positive_duration, "sync_timeout"),
 )
 
 
 def _derive_cluster(values: Values) -> dict[str, Any]:
-    if not values["serf"] and values["ReconnectInterval"] != go_duration(RECONNECT_INTERVAL):
+    if not values["serf"] and values["ReconnectInterval"] != durations.go(RECONNECT_INTERVAL):
         note_idle("ReconnectInterval", "without serf")
 
     parameters: dict[str, Any] = {}

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from typing import Any
 
+from distlab._real import durations
 from distlab._real.omissions import TWO_WAIT, Omission, chosen, given, result
-from distlab._real.product import Product, Setting, Values, count, switch
+from distlab._real.product import Product, Setting, Values, switch
 
 LEVELS = {
     "read_uncommitted": ("read_uncommitted", ""),
@@ -52,7 +53,7 @@ def _make_preset(title: str, level: str) -> Product:
     system, (isolation, remark) = title.lower(), LEVELS[level]
     shortest = 0 if system == "mariadb" else 1
     settings = [
-        Setting("innodb_lock_wait_timeout", 50, count(shortest), ("lock_timeout",), "In seconds."),
+        Setting("innodb_lock_wait_timeout", 50, durations.mysql(shortest), ("lock_timeout",), "In seconds."),
         DETECT,
     ]
     text = f"The isolation level {level.replace('_', ' ')} of {title}{remark}."

@@ -6,6 +6,7 @@ import re
 from typing import Any
 
 from distlab._base.checks import short, warn
+from distlab._real import durations
 from distlab._real.omissions import NOTABLE, Omission, chosen, given, result
 from distlab._real.product import (
     Product,
@@ -13,7 +14,6 @@ from distlab._real.product import (
     Setting,
     Values,
     count,
-    go_duration,
     note_idle,
     switch,
     word,
@@ -50,8 +50,6 @@ def _read_method(value: object) -> str:
 
 
 def _derive_upstream(values: Values) -> dict[str, Any]:
-    if values["fail_timeout"] % 1:
-        raise ValueError(f"fail_timeout must be whole seconds, not {values['fail_timeout']:g} s")
     if not values["max_fails"] and values["fail_timeout"] not in (0, 10):
         note_idle("fail_timeout", "with max_fails=0")
     # nginx compares times in whole seconds, so an ejected server returns at the start of a second.
@@ -136,7 +134,9 @@ def _derive_limit_req(values: Values) -> dict[str, Any]:
 
 # The request rate above which nginx's millisecond clock noticeably limits what passes.
 CLOCK_LIMITED_RATE = given("rate_burst") * (1000 * NOTABLE)  # requests per second
-TIME = _directive(go_duration)
+# nginx keeps some times in seconds and others in milliseconds, and accepts other units for each kind.
+TIME_IN_SECONDS = _directive(durations.nginx("y", "M", "w", "d", "h", "m", "s"))
+TIME_IN_MILLISECONDS = _directive(durations.nginx("w", "d", "h", "m", "s", "ms"))
 UPSTREAM = Product(
     "nginx",
     "nginx",
@@ -161,12 +161,16 @@ UPSTREAM = Product(
             "Failures add up until fail_timeout passes without one. 0 never takes a server out.",
         ),
         Setting(
-            "fail_timeout", "10s", TIME, ("ejection_time",), "After it, a server gets one trial request."
+            "fail_timeout",
+            "10s",
+            TIME_IN_SECONDS,
+            ("ejection_time",),
+            "After it, a server gets one trial request.",
         ),
         Setting(
             "proxy_read_timeout",
             "60s",
-            TIME,
+            TIME_IN_MILLISECONDS,
             ("timeout",),
             "Between two reads, not for the whole response.",
         ),

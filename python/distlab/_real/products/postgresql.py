@@ -6,24 +6,18 @@ import bisect
 import math
 from typing import Any
 
+from distlab._real import durations
 from distlab._real.omissions import TWO_WAIT, Omission, chosen, given
-from distlab._real.product import Product, Setting, Values, count, duration, number, switch
+from distlab._real.product import Product, Setting, Values, count, number, switch
 
 MODEL = "transactions.engine"
 PAGE, PAGE_HEADER, ROW_HEADER, POINTER = 8192, 24, 24, 4  # bytes
 LEAF_KEYS = 366  # keys of four or eight bytes in an index leaf page that is 90 % full
 UNLIMITED = 10**9  # more rows or locks than the model can have
 
-
-def _read_deadlock_timeout(value: object) -> float:
-    if (seconds := duration("ms")(value)) < 0.001:
-        raise ValueError(f"expected at least 1 ms, not {value!r}")
-    return seconds
-
-
 LOCKS = (
-    Setting("deadlock_timeout", "1s", _read_deadlock_timeout, ("deadlock_timeout",)),
-    Setting("lock_timeout", 0, duration("ms"), ("lock_timeout",), "0 means no limit."),
+    Setting("deadlock_timeout", "1s", durations.postgresql(1), ("deadlock_timeout",)),
+    Setting("lock_timeout", 0, durations.postgresql(), ("lock_timeout",), "0 means no limit."),
 )
 PLAN = ("seq_scan_rows",)
 PREDICATE_LOCKS = (

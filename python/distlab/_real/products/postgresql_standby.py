@@ -7,8 +7,9 @@ import re
 from typing import Any, NamedTuple
 
 from distlab._base.checks import short
+from distlab._real import durations
 from distlab._real.omissions import CUTS, Omission, chosen, fault, given, result, setting
-from distlab._real.product import SWITCHES, Product, Setting, Values, duration, word
+from distlab._real.product import SWITCHES, Product, Setting, Values, word
 
 LEVELS = {
     "off": "memory",
@@ -124,21 +125,21 @@ STANDBY = Product(
         Setting(
             "wal_writer_delay",
             "200ms",
-            duration("ms"),
+            durations.postgresql(1, 10_000),
             ("flush_interval",),
             "With synchronous_commit = off, a standby gets a commit only when the WAL writer flushes it.",
         ),
         Setting(
             "recovery_min_apply_delay",
             0,
-            duration("ms"),
+            durations.postgresql(),
             ("apply_delay",),
             "Of all standbys. With remote_apply, every commit waits this long: keep op_timeout above it.",
         ),
         Setting(
             "wal_retrieve_retry_interval",
             "5s",
-            duration("ms"),
+            durations.postgresql(1),
             ("reconnect_interval",),
             "A standby that is refused waits this long, and so do the commits that need it.",
         ),

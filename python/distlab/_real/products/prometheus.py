@@ -3,32 +3,18 @@
 
 from __future__ import annotations
 
-import re
 from typing import Any
 
 import numpy as np
 
-from distlab._base.checks import short, warn
+from distlab._base.checks import warn
+from distlab._real import durations
 from distlab._real.omissions import NOTABLE, Omission, given, result
 from distlab._real.product import Product, Setting, Values
 
-UNITS = {"y": 365 * 86400, "w": 7 * 86400, "d": 86400, "h": 3600, "m": 60, "s": 1, "ms": 0.001}
-DURATION = re.compile("".join(rf"(?:(\d{{1,15}}){unit})?" for unit in UNITS))
-
-
-def _read_duration(value: object) -> float:
-    """A duration as Prometheus writes it: whole numbers with units, the largest first."""
-    text = str(value).strip(" \"'")
-    match = DURATION.fullmatch("0s" if text == "0" else text)
-    if not match or not text:
-        raise ValueError(f'expected a duration such as "15s", "5m" or "1h30m", not {short(value)}')
-    return float(
-        sum(int(part or 0) * unit for part, unit in zip(match.groups(), UNITS.values(), strict=True))
-    )
-
 
 def _read_positive_duration(value: object) -> float:
-    seconds = _read_duration(value)
+    seconds = durations.prometheus(value)
     if seconds == 0:
         raise ValueError("expected a duration above 0")
     return seconds
@@ -40,7 +26,7 @@ def _derive_alerts(values: Values) -> dict[str, Any]:
     Rules see no new data between scrapes, so the model checks at the scrape interval or the evaluation
     interval, whichever is longer.
     """
-    if UNITS["m"] != values["evaluation_interval"] < values["scrape_interval"]:
+    if durations.SECONDS["m"] != values["evaluation_interval"] < values["scrape_interval"]:
         warn(
             "preset prometheus: the model checks once for each scrape, not at each evaluation_interval",
             code="left_out",
@@ -98,11 +84,17 @@ ALERTS = Product(
             "Or the interval of the rule's group. The model checks at most once for each scrape.",
             ("global.evaluation_interval", "interval"),
         ),
-        Setting("for", "0s", _read_duration, ("for_duration",), "One negative check restarts the wait."),
         Setting(
-            "keep_firing_for", "0s", _read_duration, ("keep_firing",), "One positive check restarts the wait."
+            "for", "0s", durations.prometheus, ("for_duration",), "One negative check restarts the wait."
         ),
-        Setting("group_wait", "30s", _read_duration, ("group_wait",), "Of Alertmanager's route."),
+        Setting(
+            "keep_firing_for",
+            "0s",
+            durations.prometheus,
+            ("keep_firing",),
+            "One positive check restarts the wait.",
+        ),
+        Setting("group_wait", "30s", durations.prometheus, ("group_wait",), "Of Alertmanager's route."),
         Setting(
             "group_interval", "5m", _read_positive_duration, ("group_interval",), "Of Alertmanager's route."
         ),

@@ -10,8 +10,9 @@ import re
 from typing import Any
 
 from distlab._base.checks import short
+from distlab._real import durations
 from distlab._real.omissions import Omission, chosen, fault, given, result, setting
-from distlab._real.product import Product, Setting, Values, count, duration, note_idle, switch, word
+from distlab._real.product import Product, Setting, Values, count, note_idle, switch, word
 
 DELIVERY_LIMIT = 20  # the default of a quorum queue
 QUORUM_PREFETCH = 2000  # the prefetch that a quorum queue uses if none is set
@@ -36,7 +37,7 @@ def _read_exchange(value: object) -> str:
 def _read_timeout(value: object) -> float | None:
     if str(value).strip() == "undefined":
         return None
-    seconds = duration("ms")(value)
+    seconds = durations.milliseconds(0, durations.LONG_MAX)(value)
     if seconds == 0:
         raise ValueError(f"expected a time above 0, or 'undefined' for no limit, not {short(value)}")
     return seconds
@@ -152,7 +153,7 @@ SETTINGS = (
     Setting(
         "x-message-ttl",
         None,
-        duration("ms"),
+        durations.milliseconds(0, 315_360_000_000),  # ten years (`check_expiry` in rabbit_misc.erl)
         ("retention",),
         "In ms. Messages do not expire unless it is set.",
         ("message-ttl",),
@@ -209,7 +210,7 @@ SETTINGS = (
     Setting(
         "heartbeat",
         60,
-        count(0, 65_535),
+        durations.whole("seconds", 0, 65_535),
         ("disconnect_after",),
         "In seconds; 0 is off. The broker closes a silent connection after two to three times this timeout.",
     ),

@@ -6,8 +6,9 @@ import re
 from typing import Any
 
 from distlab._base.checks import short, warn
+from distlab._real import durations
 from distlab._real.omissions import NOTABLE, Omission, chosen, fault, given, result
-from distlab._real.product import Product, Setting, Values, count, duration, note_idle, switch, word
+from distlab._real.product import Product, Setting, Values, count, note_idle, switch, word
 
 POLICIES = {
     "noeviction": "noeviction",
@@ -40,8 +41,6 @@ def _read_policy(value: object) -> str:
 
 def _derive_cache(values: Values) -> dict[str, Any]:
     policy = values["maxmemory-policy"]
-    if values["EX"] == 0:
-        raise ValueError("EX must be above 0; leave it out for keys that do not expire")
     evicts = values["EX"] is not None or not policy.startswith("volatile")
     if not evicts:
         warn(
@@ -83,8 +82,16 @@ CACHE = Product(
         ),
         Setting("maxmemory-samples", 5, count(1, 64), ("lru_samples",), "For both LRU and LFU."),
         Setting("lfu-log-factor", 10, count(), ("lfu_log_factor",), "Higher: counters rise more slowly."),
-        Setting("lfu-decay-time", 1, count(), ("lfu_decay_time",), "In minutes; 0: no decay."),
-        Setting("EX", None, duration("s"), ("ttl",), "Of SET, in seconds. Without it, a key never expires."),
+        Setting(
+            "lfu-decay-time", 1, durations.whole("minutes"), ("lfu_decay_time",), "In minutes; 0: no decay."
+        ),
+        Setting(
+            "EX",
+            None,
+            durations.whole("seconds", 1, durations.LONG_MAX // 1000),
+            ("ttl",),
+            "Of SET, in seconds. Without it, a key never expires.",
+        ),
         Setting("hz", 10, count(), ("expiry_interval",), "Searches for expired keys a second, 1 to 500."),
     ),
     (
@@ -143,8 +150,6 @@ CLUSTER = Product(
 
 
 def _derive_lock(values: Values) -> dict[str, Any]:
-    if values["PX"] < 0.001:
-        raise ValueError("PX must be at least 1 ms")
     if not values["appendonly"] and values["appendfsync"] != "everysec":
         note_idle("appendfsync", "unless appendonly is yes")
     if values["appendonly"] and values["appendfsync"] == "no":
@@ -177,7 +182,7 @@ LOCK = Product(
         Setting(
             "PX",
             30_000,
-            duration("ms"),
+            durations.milliseconds(1, durations.LONG_MAX),
             ("lease",),
             "Of SET key value NX PX milliseconds. Redlock asks several servers for the same.",
         ),

@@ -6,6 +6,7 @@ from __future__ import annotations
 import re
 from typing import Any
 
+from distlab._real import durations
 from distlab._real.omissions import Omission, chosen, given, result
 from distlab._real.product import (
     Product,
@@ -13,7 +14,6 @@ from distlab._real.product import (
     Setting,
     Values,
     count,
-    duration,
     note_idle,
     number,
     switch,
@@ -27,12 +27,6 @@ NEEDS = {  # setting -> the switch that must be on for it to take effect
     "exponentialMaxWaitDuration": "enableExponentialBackoff",
     "randomizedWaitFactor": "enableRandomizedWait",
 }
-
-
-def _read_duration(value: object) -> float:
-    """A Duration as Spring reads it: "500ms", "2m", "PT30S", or a number of milliseconds."""
-    text = str(value).strip(" \"'")
-    return duration("ms")(text + "in" if re.fullmatch(r"\d+m", text) else value)
 
 
 def _read_percent(value: object) -> float:
@@ -85,7 +79,7 @@ def _derive_retry(values: Values) -> dict[str, Any]:
     max_wait = values["exponentialMaxWaitDuration"] if is_exponential else None
     parameters: dict[str, Any] = {"max_attempts": attempts}
     changed = {"enableRandomizedWait": spread, "enableExponentialBackoff": is_exponential}
-    changed["waitDuration"] = wait not in (0, _read_duration(WAIT))
+    changed["waitDuration"] = wait not in (0, durations.spring(WAIT))
     for name in (name for name in changed if changed[name] and (attempts == 1 or wait == 0)):
         note_idle(name, "without a retry that waits")
     if attempts > 1 and wait == 0:
@@ -145,14 +139,14 @@ SETTINGS = (
     _module_setting(
         BREAKER, "slowCallRateThreshold", 100, _read_percent, "breaker_slow_threshold", "In percent."
     ),
-    _module_setting(BREAKER, "slowCallDurationThreshold", "60s", _read_duration, "breaker_slow_call"),
-    _module_setting(BREAKER, "waitDurationInOpenState", "60s", _read_duration, "breaker_wait"),
+    _module_setting(BREAKER, "slowCallDurationThreshold", "60s", durations.spring, "breaker_slow_call"),
+    _module_setting(BREAKER, "waitDurationInOpenState", "60s", durations.spring, "breaker_wait"),
     _module_setting(BREAKER, "permittedNumberOfCallsInHalfOpenState", 10, count(1), "breaker_trials"),
     _module_setting(
         RETRY, "maxAttempts", 3, count(1), "max_attempts", "Includes the first call; 1 if you use no Retry."
     ),
     _module_setting(
-        RETRY, "waitDuration", WAIT, _read_duration, "backoff", "By default without growth or jitter."
+        RETRY, "waitDuration", WAIT, durations.spring, "backoff", "By default without growth or jitter."
     ),
     _module_setting(
         RETRY,
@@ -174,7 +168,7 @@ SETTINGS = (
         RETRY,
         "exponentialMaxWaitDuration",
         None,
-        _read_duration,
+        durations.spring,
         "backoff_max",
         "Spring applies it only if the multiplier is set, and for random waits also their factor.",
     ),
@@ -195,7 +189,12 @@ SETTINGS = (
         "Used with enableRandomizedWait; 0.5 gives 0.5 to 1.5 times the wait.",
     ),
     _module_setting(
-        "timelimiter", "timeoutDuration", None, _read_duration, "timeout", "Of a TimeLimiter, if you use one."
+        "timelimiter",
+        "timeoutDuration",
+        None,
+        durations.spring,
+        "timeout",
+        "Of a TimeLimiter, if you use one.",
     ),
     _module_setting(
         "bulkhead",

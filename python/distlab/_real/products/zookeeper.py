@@ -4,25 +4,19 @@ from __future__ import annotations
 
 from typing import Any
 
-from distlab._base.checks import short
+from distlab._real import durations
 from distlab._real.omissions import CUT_OFF, Omission, fault, given, result
-from distlab._real.product import Product, Setting, Values, count, duration
+from distlab._real.product import Product, Setting, Values, count
 
 OUTSTANDING = 1000  # most requests that a server accepts at a time (globalOutstandingLimit)
 INIT_LIMIT = 5  # ticks, as in the manual's examples; the sample configuration has 10
 BUSY_RATE = 10_000  # requests per second above which a server's processing time affects results
-
-
-def _read_time(value: object) -> float:
-    seconds = duration("ms")(value)
-    if seconds < 0.001:
-        raise ValueError(f"expected at least 1 ms, not {short(value)}")
-    return seconds
+TIME = durations.milliseconds(1)
 
 
 def _read_session_bound(value: object) -> float | None:
     """Parse a bound on the session timeout. Return None for -1, which means "not set" in ZooKeeper."""
-    return None if str(value).strip() == "-1" else _read_time(value)
+    return None if str(value).strip() == "-1" else TIME(value)
 
 
 def _derive_ensemble(values: Values) -> dict[str, Any]:
@@ -66,7 +60,7 @@ PRODUCTS = (
             Setting(
                 "tickTime",
                 2000,
-                _read_time,
+                TIME,
                 ("tick_time", "heartbeat_interval"),
                 "In ms; 2000 in the sample configuration. Sessions expire at ticks, and the leader pings its "
                 "followers twice a tick.",
@@ -74,14 +68,14 @@ PRODUCTS = (
             Setting(
                 "syncLimit",
                 5,
-                count(1),
+                durations.whole("ticks", 1),
                 ("election_timeout",),
                 "In ticks: how long followers wait for a silent leader. They notice a crash at once.",
             ),
             Setting(
                 "sessionTimeout",
                 10_000,
-                _read_time,
+                TIME,
                 ("session_timeout",),
                 "In ms; the client asks for it and has no default. The servers grant 2 to 20 ticks unless "
                 "set otherwise.",

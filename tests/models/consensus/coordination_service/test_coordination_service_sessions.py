@@ -98,7 +98,7 @@ def test_a_client_leaves_a_silent_server_in_time_to_keep_its_session() -> None:
     [
         ({"sessionTimeout": 100}, 4),
         ({"sessionTimeout": 100, "minSessionTimeout": 3000}, 3),
-        ({"sessionTimeout": "2min", "tickTime": 500}, 10),
+        ({"sessionTimeout": 120_000, "tickTime": 500}, 10),
         ({"sessionTimeout": 120_000, "maxSessionTimeout": "90000"}, 90),
     ],
 )

@@ -86,9 +86,9 @@ def test_the_spread_of_etcd_follows_its_timeout() -> None:
     "settings, text",
     [
         ({"election-timeout": 499}, "at least 5 times"),
-        ({"election-timeout": "51s"}, "at most 50000"),
+        ({"election-timeout": 51_000}, "at most 50000"),
         ({"heartbeat-interval": 0}, "above 0"),
-        ({"heartbeat-interval": 0.5}, "whole numbers"),
+        ({"heartbeat-interval": 0.5}, "whole number"),
     ],
 )
 def test_the_preset_refuses_the_timers_that_etcd_refuses(settings: dict[str, object], text: str) -> None:

@@ -169,7 +169,7 @@ def test_settings_of_checks_without_check_are_reported():
         ("nginx", {"proxy_next_upstream": "error http_501"}, "expected one of timeout"),
         ("haproxy", {"retry-on": "none 500"}, "cannot be combined"),
         ("haproxy", {"option redispatch": -4}, "at least -3"),
-        ("nginx", {"fail_timeout": "500ms"}, "whole seconds"),
+        ("nginx", {"fail_timeout": "500ms"}, "whole numbers with y, M, w, d, h, m, s in"),
         ("nginx_limit_req", {"rate": "0.5r/s"}, "a whole number of requests"),
     ],
 )

@@ -7,8 +7,9 @@ from functools import partial
 from typing import Any
 
 from distlab._base.checks import warn
+from distlab._real import durations
 from distlab._real.omissions import NOTABLE, Omission, chosen, fault, given, result
-from distlab._real.product import Product, Setting, Values, count, number, word
+from distlab._real.product import Product, Setting, Values, number, word
 from distlab._real.products.kafka.config import MODEL, Config, Given
 from distlab._real.products.kafka.settings import LONG, OVERRIDDEN_BY, SETTINGS, VERSION, roles_of
 
@@ -122,10 +123,6 @@ def _shared_settings() -> Iterator[Setting]:
         )
 
 
-def _read_ms_as_seconds(value: object) -> float:
-    return count(0, LONG)(value) / 1000
-
-
 # Transactions and compaction depend on the application, so only the preset takes their settings.
 APPLICATION_SETTINGS = (
     Setting(
@@ -138,21 +135,21 @@ APPLICATION_SETTINGS = (
     Setting(
         "transaction.timeout.ms",
         60000,
-        _read_ms_as_seconds,
+        durations.milliseconds(),
         ("transaction_timeout",),
         "60 s by default; 10 s in Kafka Streams.",
     ),
     Setting(
         "transaction.abort.timed.out.transaction.cleanup.interval.ms",
         10000,
-        _read_ms_as_seconds,
+        durations.milliseconds(),
         ("transaction_scan",),
     ),
     Setting("min.cleanable.dirty.ratio", 0.5, number(0, 1), ("dirty_ratio",)),
     Setting(
         "delete.retention.ms",
         86400000,
-        _read_ms_as_seconds,
+        durations.milliseconds(0, LONG),
         ("tombstone_retention",),
         "One day by default. A replay that takes longer can miss a deletion.",
     ),

@@ -24,6 +24,7 @@ from distlab._readers.spring import (
     files_of,
     uniform,
 )
+from distlab._real import durations
 from distlab._real.products.kafka.documents import Document, Entry
 from distlab._real.products.kafka.names import resembled
 from distlab._real.products.kafka.settings import SETTINGS
@@ -32,29 +33,14 @@ ANY_PROFILE = "the file of the active profile"
 CLIENTS = ("producer", "consumer")
 # Precedence levels: spring.kafka.properties, a client's field, and a client's `properties`.
 COMMON, FIELD, OWN = range(3)
-MILLISECONDS = {
-    "ns": 1e-6,
-    "us": 1e-3,
-    "ms": 1,
-    "": 1,
-    "s": 1000,
-    "m": 60_000,
-    "h": 3_600_000,
-    "d": 86_400_000,
-}
 BYTES = {"": 1, "B": 1, "KB": 2**10, "MB": 2**20, "GB": 2**30, "TB": 2**40}
-ISO = re.compile(r"P(?:(\d{1,9})D)?(?:T(?:(\d{1,9})H)?(?:(\d{1,9})M)?(?:(\d{1,9}(?:[.,]\d{0,9})?)S)?)?")
 
 
 def _duration_as_ms(text: str) -> str:
-    if (match := re.fullmatch(r"\+?(\d{1,18})([a-z]{0,2})", text.lower())) and match[2] in MILLISECONDS:
-        return str(int(int(match[1]) * MILLISECONDS[match[2]]))
-    if (match := ISO.fullmatch(text.upper())) and any(match.groups()):
-        parts = zip(match.groups("0"), "dhms", strict=True)
-        return str(
-            int(round(sum(float(number.replace(",", ".")) * MILLISECONDS[unit] for number, unit in parts), 3))
-        )
-    return text
+    try:
+        return str(int(round(durations.spring(text) * 1000, 6)))
+    except ValueError:  # the setting reports it, without quoting the text
+        return text
 
 
 def _size_as_bytes(text: str) -> str:
