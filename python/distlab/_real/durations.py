@@ -18,10 +18,11 @@ from distlab._real.product import unquoted_text
 
 Reader = Callable[[object], float]
 MS = Fraction(1, 1000)
-SECONDS = {"ns": MS**3, "us": MS**2, "ms": MS, "s": 1, "m": 60, "h": 3600, "d": 86_400, "w": 7 * 86_400}
-SECONDS |= {"M": 30 * 86_400, "y": 365 * 86_400}
+SECOND, DAY = Fraction(1), Fraction(86_400)
+SECONDS = {"ns": MS**3, "us": MS**2, "ms": MS, "s": SECOND, "m": 60 * SECOND, "h": 3600 * SECOND}
+SECONDS |= {"d": DAY, "w": 7 * DAY, "M": 30 * DAY, "y": 365 * DAY}
 INT_MAX, LONG_MAX = 2**31 - 1, 2**63 - 1
-GO_MAX = LONG_MAX * SECONDS["ns"]
+NANOSECONDS_MAX = LONG_MAX * SECONDS["ns"]
 TEXT_MAX = 100  # characters; no duration is longer, and longer numbers would be slow to convert
 DECIMAL = r"(?:\d+\.?\d*|\.\d+)"
 FLOAT = rf"{DECIMAL}(?:[eE][-+]?\d{{1,3}})?"
@@ -99,13 +100,15 @@ def go(value: object) -> float:
     expected = 'a duration of Go such as "300ms" or "1m30s", with units from ns, us, ms, s, m and h'
     text = _match(rf"\+?(?:0|(?:{part})++)", value, expected, "s")[0]
     parts = re.findall(part, re.sub("[µμ]", "u", text))
-    return _within(_add_up([amount for amount, _ in parts], [unit for _, unit in parts]), value, GO_MAX)
+    return _within(
+        _add_up([amount for amount, _ in parts], [unit for _, unit in parts]), value, NANOSECONDS_MAX
+    )
 
 
 def go_milliseconds(value: object) -> float:
     """Read milliseconds as Go's flag.UintVar does (src/flag/flag.go), which also knows 0x and octal."""
     text = _match(C_INTEGER, value, "a whole number of milliseconds, without a unit")[0]
-    return _within(_c_integer(text) * MS, value, GO_MAX)
+    return _within(_c_integer(text) * MS, value, NANOSECONDS_MAX)
 
 
 def protobuf(value: object) -> float:
@@ -120,7 +123,7 @@ def hocon(value: object) -> float:
     units = {name: unit for unit, names in HOCON_UNITS.items() for name in names.split()}
     expected = 'a duration of HOCON such as "3 seconds" or "500ms": one number, and one unit in lower case'
     amount, name = _match(rf"\+?({FLOAT})\s*({'|'.join(units)})?", value, expected).groups("ms")
-    return _within(_add_up([amount], [units[name]]), value, LONG_MAX * SECONDS["ns"])
+    return _within(_add_up([amount], [units[name]]), value, NANOSECONDS_MAX)
 
 
 def spring(value: object) -> float:
@@ -159,7 +162,7 @@ def postgresql(low: int = 0, high: int = INT_MAX) -> Reader:
         unit = name.replace("min", "m")
         seconds = Fraction(decimal or _c_integer(integer)) * SECONDS[unit or "ms"]
         if unit in steps:  # a fraction is first rounded to the next smaller unit
-            seconds = round(seconds / SECONDS[steps[unit]]) * Fraction(SECONDS[steps[unit]])
+            seconds = round(seconds / SECONDS[steps[unit]]) * SECONDS[steps[unit]]
         return _within(round(seconds / MS) * MS, value, high * MS, low * MS)
 
     return read
@@ -204,4 +207,4 @@ def prometheus(value: object) -> float:
     units = ("y", "w", "d", "h", "m", "s", "ms")
     parts = "".join(rf"(?:(\d+){unit})?" for unit in units)
     amounts = _match(rf"0|(?=.){parts}", value, 'a duration such as "15s", "5m" or "1h30m"').groups()
-    return _within(_add_up(amounts, units), value, GO_MAX)
+    return _within(_add_up(amounts, units), value, NANOSECONDS_MAX)
