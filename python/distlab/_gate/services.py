@@ -52,6 +52,7 @@ class Graph(NamedTuple):
     models: list[str]  # each row's model; empty unless the row is a component
     callers: list[int]  # the number of services that call each row
     by_replica: list[bool]  # whether the faults of each row affect single replicas
+    lengths_off: list[str]  # the changes that remove the graph's own lengths in seconds
 
     def examine(self, rows: list[int], inject: Callable[[int], InjectionList]) -> InjectionList:
         """Return the injections into `rows`: all, or in a large graph those with the most callers."""
@@ -85,7 +86,8 @@ class Graph(NamedTuple):
             if model and "faults" in parameters_in(model)
         ]
         jobs, unmeasured = math.ceil(max(self.rate, RATE_MIN) * seconds), START / 2 / seconds
-        return ", ".join([f"faults=none, crowd=0, jobs={jobs}, warmup_fraction={unmeasured:.4g}", *scopes])
+        length = f"jobs={jobs}, warmup_fraction={unmeasured:.4g}"
+        return ", ".join(["faults=none, crowd=0", *self.lengths_off, length, *scopes])
 
     def inject(self, kind: str, node: int | str, seconds: float | None = None) -> str:
         """Return the change that adds a fault after the warm-up. By default it outlasts the requests."""
@@ -128,12 +130,15 @@ def graph_of(text: str) -> Graph:
         for name in ("topology", "optional", "fault_scope", "load", "arrival_rate")
     }
     rate = float(parameters["arrival_rate"])
+    # A line counts its length in jobs, and a graph refuses a length that is given in both ways.
+    lengths_off = [f"{name}=none" for name in ("duration", "warmup") if row[name] >= 0]
     if parameters["load"] != "open":
-        rate = run_setup(setup(text, f"faults=none, crowd=0, jobs={PILOT_JOBS}"), "1")["offered"]
+        pilot = setup(text, "faults=none, crowd=0", *lengths_off, f"jobs={PILOT_JOBS}")
+        rate = run_setup(pilot, "1")["offered"]
     load = "clients" if parameters["load"] in ("closed", "paced") else "arrival_rate"
     rows = parameters["topology"]
     if rows is None or not len(rows):
-        return Graph(["service"], [0], [], rate, load, False, text, [""], [0], [False])
+        return Graph(["service"], [0], [], rate, load, False, text, [""], [0], [False], lengths_off)
     names = [str(name) for name in rows["name"]]
     optional = [bool(parameters["optional"] if cell < 0 else cell) for cell in rows["optional"]]
     row_of = {name or str(row): row for row, name in enumerate(names)}
@@ -161,6 +166,7 @@ def graph_of(text: str) -> Graph:
         rows["model"].tolist(),
         [callers[row] for row in range(len(names))],
         by_replica,
+        lengths_off,
     )
 
 
