@@ -60,9 +60,10 @@ def plot_trace(
     flights = data.Flights(trace.array, trace.names)
     count = _messages(ax, trace, flights, low, high, one)
     pad = (0.01 if numbers is None else 0.03) * (high - low) or 1e-9
-    _lanes(ax, trace, whole, one, 0 if numbers is None else pad)
+    visible = low - pad, high + pad
+    _lanes(ax, trace, whole, visible, one, 0 if numbers is None else pad)
     _faults(ax, trace, whole, low, high, one)
-    _states(ax, trace, whole, one, dense=count >= DENSE)
+    _states(ax, trace, whole, visible, one, dense=count >= DENSE)
     if numbers is None:
         _marks(ax, trace, low, high, one, 22 if count < 300 else 8)
     else:
@@ -85,20 +86,23 @@ def plot_trace(
 
 
 def _stretches(
-    trace: Trace, whole: Trace, begin: str, *ends: str
+    trace: Trace, whole: Trace, visible: tuple[float, float], begin: str, *ends: str
 ) -> list[tuple[int, float, float, int, int]]:
-    """The periods that begin with a selected event. The event that ends one need not be selected."""
+    """The visible periods that begin with a selected event. The event that ends one need not be selected."""
     rows = trace.array[trace.array["type"] == trace.names.code[begin]]
     selected = set(rows[["node", "time", "label"]].tolist())
     every = data.stretches(whole.array, whole.names, (begin,), ends, whole.span[1])
-    return [one for one in every if (one[0], one[1], one[3]) in selected]
+    overlapping = [one for one in every if one[2] >= visible[0] and one[1] <= visible[1]]
+    return [one for one in overlapping if (one[0], one[1], one[3]) in selected]
 
 
-def _lanes(ax: Axes, trace: Trace, whole: Trace, one: float, further: float) -> None:
+def _lanes(
+    ax: Axes, trace: Trace, whole: Trace, visible: tuple[float, float], one: float, further: float
+) -> None:
     """Draw a line for each node until after the trace, with gaps while it is down and hatching while it is
     paused."""
     first, end = whole.span
-    down = _stretches(trace, whole, "crash", "restart")
+    down = _stretches(trace, whole, visible, "crash", "restart")
     for node in range(len(trace.nodes)):
         x = first
         for _, low, high, _, _ in (stretch for stretch in down if stretch[0] == node):
@@ -111,7 +115,7 @@ def _lanes(ax: Axes, trace: Trace, whole: Trace, one: float, further: float) -> 
             [low / one, high / one], [node, node], color=BAD, lw=1.2, ls=(0, (1, 3)), zorder=2, label=label
         )
         ax.plot(low / one, node, "x", color=BAD, ms=7, mew=2, zorder=5)
-    for k, (node, low, high, _, _) in enumerate(_stretches(trace, whole, "pause", "wake", "crash")):
+    for k, (node, low, high, _, _) in enumerate(_stretches(trace, whole, visible, "pause", "wake", "crash")):
         ax.barh(
             node,
             (high - low) / one,
@@ -159,9 +163,11 @@ def _faults(ax: Axes, trace: Trace, whole: Trace, start: float, stop: float, one
         )
 
 
-def _states(ax: Axes, trace: Trace, whole: Trace, one: float, dense: bool) -> None:
+def _states(
+    ax: Axes, trace: Trace, whole: Trace, visible: tuple[float, float], one: float, dense: bool
+) -> None:
     """Draw the states as bands below the lanes, above the messages if there are many."""
-    stretches = _stretches(trace, whole, "state", "crash")
+    stretches = _stretches(trace, whole, visible, "state", "crash")
     for label in sorted({s[3] for s in stretches}):
         mine = [s for s in stretches if s[3] == label]
         ax.barh(

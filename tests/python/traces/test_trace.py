@@ -439,7 +439,9 @@ def test_models_with_a_trace(name, monkeypatch, tmp_path):
 
 @pytest.mark.former_defaults
 def test_lanes_outlast_the_selected_events_but_states_do_not():
-    ax = pytest.importorskip("matplotlib.figure").Figure().subplots()
+    from matplotlib.figure import Figure
+
+    ax = Figure().subplots()
     trace = dl.run("consensus.raft", nodes=3, duration=1, trace=True).trace
     trace.plot(ax, kinds="candidate", stop="900ms")
     elected = 1000 * trace.array["time"][trace.chosen(kinds="leader")[0]]
@@ -447,7 +449,20 @@ def test_lanes_outlast_the_selected_events_but_states_do_not():
     assert [bar.get_x() + bar.get_width() for bar in ax.patches] == pytest.approx([elected])
 
 
+def test_a_window_draws_only_the_periods_that_it_shows():
+    faults = "kind=pause, node=0, at=10ms, lasts=5ms; kind=crash, node=1, at=20ms, lasts=5ms"
+    trace = dl.run("consensus.raft", nodes=3, duration=0.2, warmup=0, faults=faults, trace=True).trace
+    ax = trace.plot(start="100ms", stop="102ms").axes
+    left, right = ax.get_xlim()
+    assert all(bar.get_x() <= right and bar.get_x() + bar.get_width() >= left for bar in ax.patches)
+    lanes_with_old_state = {int(bar.get_y()) for bar in ax.patches if bar.get_x() < left}
+    assert lanes_with_old_state >= {0, 1, 2}
+    assert not {"down", "paused"} & set(ax.get_legend_handles_labels()[1])
+
+
 def test_the_trace_of_a_search_is_drawn_over_steps():
-    ax = pytest.importorskip("matplotlib.figure").Figure().subplots()
+    from matplotlib.figure import Figure
+
+    ax = Figure().subplots()
     found = dl.search_schedules("consensus.raft", bug="vote_not_persisted", scope={"crashes": 1})
     assert found.trace.plot(ax).get_xlabel() == "Time (steps)"
