@@ -4,7 +4,6 @@ These are wall-clock times with all cores, as a user experiences them.
 """
 
 import functools
-import importlib.util
 import tempfile
 import time
 import warnings
@@ -12,7 +11,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 import numpy as np
-from harness import compared, folder, not_measured, paired, show, timed
+from harness import compared, folder, paired, show, timed
 
 import distlab as dl
 
@@ -60,23 +59,19 @@ USES: dict[str, Callable[[dl.Sweep], object]] = {
 
 def measure_uses() -> None:
     """Time each use as the first one of a result."""
-    uses = dict(USES)
-    if importlib.util.find_spec("pandas") is None:
-        not_measured("frame / sweep", "needs pandas")
-        del uses["frame"]
-    for use in uses.values():
+    for use in USES.values():
         use(sweep_station(2, 2, 100))  # this imports what it needs
     for title, run_sweep in SWEEPS.items():
-        seconds: dict[str, list[float]] = {name: [] for name in ("sweep", *uses)}
+        seconds: dict[str, list[float]] = {name: [] for name in ("sweep", *USES)}
         for _ in range(ROUNDS):
             start = time.perf_counter()
             sweep = run_sweep()
             seconds["sweep"].append(time.perf_counter() - start)
-            for name, use in uses.items():
+            for name, use in USES.items():
                 sweep._cache.clear()
                 seconds[name].append(timed(functools.partial(use, sweep)))
             del sweep
-        for name in uses:
+        for name in USES:
             show(f"{name} / sweep, {title}", compared(seconds[name], seconds["sweep"]), "<= 1", "s", 1)
 
 

@@ -29,7 +29,7 @@ def run_page(tmp_path, monkeypatch, capsys):
 
 
 def test_concepts(run_page):
-    names = run_page("concepts.md", "matplotlib", "pandas")
+    names = run_page("concepts.md")
     sweep = names["sweep"]
     assert (sweep.shape, sweep.reps, sweep.seed) == ((9, 2), 20, 1)
     assert sweep.sel(nodes=2).mean("latency_mean").max() < 0.013
@@ -45,7 +45,7 @@ def test_find(run_page):
 
 
 def test_plots(run_page):
-    names = run_page("plots.md", "matplotlib")
+    names = run_page("plots.md")
     storm, calm = names["storm"].mean("success_ratio")
     assert storm < 0.3 and calm > 0.9  # the fault comes after a quarter of the run
     short, long = names["short"], names["long"]
@@ -56,7 +56,7 @@ def test_plots(run_page):
 
 def test_intervals(run_page):
     with pytest.warns(dl.DistlabWarning) as caught:
-        lengths = run_page("intervals.md", "matplotlib")["lengths"]
+        lengths = run_page("intervals.md")["lengths"]
     (warning,) = [one.message for one in caught if issubclass(one.category, dl.DistlabWarning)]
     assert f"> {warning}\n" in (DOCS / "intervals.md").read_text()
     low, high = lengths.ci("latency_mean").T
@@ -80,12 +80,12 @@ def test_explore(run_page):
 
 def test_the_reference_on_sweeps(run_page):
     with pytest.warns(dl.DistlabWarning, match="preset etcd in db: a run touches what is left out"):
-        assert run_page("reference/sweeps.md", "pandas")["db"].model.name == "consensus.raft"
+        assert run_page("reference/sweeps.md")["db"].model.name == "consensus.raft"
 
 
 def test_the_reference_on_warnings(run_page):
     with pytest.warns(dl.DistlabWarning, match="no steady state"):
-        assert len(run_page("reference/warnings.md", "pandas")["trusted"]) == 2
+        assert len(run_page("reference/warnings.md")["trusted"]) == 2
 
 
 def test_the_reference_on_views(run_page):

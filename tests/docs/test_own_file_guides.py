@@ -17,7 +17,6 @@ from manual_pages import DOCS, commands, run_page
 ROOT = DOCS.parent
 
 pytest.importorskip("scipy", reason="optional: scipy is not installed")
-pytest.importorskip("matplotlib", reason="optional: matplotlib is not installed")
 pytestmark = pytest.mark.filterwarnings("error::distlab.DistlabWarning")
 
 

@@ -16,7 +16,6 @@ PAGES = {"README.md": ROOT / "README.md", "index.md": ROOT / "docs/index.md"}
 
 @pytest.mark.filterwarnings("error")
 def test_the_example_recovers_only_with_a_budget():
-    pytest.importorskip("matplotlib", reason="optional: matplotlib is not installed")
     scope = {}
     pictures.last_value(blocks("../README.md")[0], scope, PAGES["README.md"])
     assert list(scope["storm"].mean("recovered")) == [0, 1]
@@ -24,7 +23,6 @@ def test_the_example_recovers_only_with_a_budget():
 
 @pytest.mark.filterwarnings("error")
 def test_linearizable_reads_cost_more_than_half_of_the_capacity(capsys):
-    pytest.importorskip("matplotlib", reason="optional: matplotlib is not installed")
     stale, lease, log = run_page("../README.md", capsys)["reads"].mean("throughput")[:, -1]
     assert stale > 10_000 and 4000 < log < lease < stale / 2
 

@@ -138,7 +138,6 @@ def test_an_infinite_variance_leaves_the_limit_open_and_says_why():
 
 
 def test_a_plot_says_it_too():
-    pytest.importorskip("matplotlib", reason="optional: matplotlib is not installed")
     sweep = dl.sweep(STATION, **UNBOUNDED | {"arrival_rate": [10, 30]}, discipline="ps", reps=3, **CALL)
     notes = [sweep.plot(y=y).figure.get_supxlabel() for y in ("latency_mean", "throughput")]
     assert ["infinite variance" in " ".join(note.split()) for note in notes] == [True, False]

@@ -89,6 +89,23 @@ def test_a_dependency_can_load_later_or_never(setting, full, tmp_path, monkeypat
     assert [entry["is_deferred"] for entry in written.values()] == ([True] if setting == "deferred" else [])
 
 
+@pytest.mark.parametrize("pypi_only", [False, True])
+def test_distlab_gets_its_dependencies_but_starts_with_numpy_alone(pypi_only, full, tmp_path, monkeypatch):
+    needs = ["numpy", "plots>=1", "locks; sys_platform != 'emscripten'"]
+    (tmp_path / "pyproject.toml").write_text(f"project.dependencies = {json.dumps(needs)}")
+    monkeypatch.setattr(packages, "ROOT", tmp_path)
+    monkeypatch.setitem(packages.PACKAGES, "distribution_only", ["plots"])
+    monkeypatch.setitem(SETTINGS, "test_versions", {"numpy": "1.0"})
+    wheel(tmp_path / "pypi", "numpy")
+    selection = packages.Selection(Distribution(full), pypi_only=pypi_only)
+    selection.add_needs_of_distlab()
+    selection.add_distlab(wheel(tmp_path, "distlab", *needs))
+    assert selection.entries.keys() - {"distlab", "numpy"} == (
+        set() if pypi_only else {"plots", "font-tools"}
+    )
+    assert selection.entries["distlab"]["depends"] == ["numpy"]
+
+
 def test_a_changed_file_is_refused(server, full, tmp_path):
     (full / PLOTS).write_bytes(b"other")
     for pyodide in (Distribution(), Distribution(full)):

@@ -47,7 +47,8 @@ def test_every_package_of_the_tests_is_pinned_to_a_version_that_it_allows():
     lines = (ROOT / "tests/constraints.txt").read_text().splitlines()
     pins = [line.split("==") for line in lines if not line.startswith("#")]
     versions = {canonicalize_name(name): version for name, version in pins}
-    for line in ["numpy", "ziglang", *requirements.of_extra("test"), *requirements.of_extra("real")]:
+    needed = requirements.PROJECT["project"]["dependencies"]
+    for line in [*needed, "ziglang", *requirements.of_extra("test"), *requirements.of_extra("real")]:
         requirement = Requirement(line)
         assert versions[canonicalize_name(requirement.name)] in requirement.specifier
 

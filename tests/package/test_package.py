@@ -1,4 +1,4 @@
-"""What is shipped: the source distribution is complete, the wheel built from it stands alone with NumPy."""
+"""What is shipped: the source distribution is complete, the wheel built from it needs no extra."""
 
 import json
 import os
@@ -110,7 +110,7 @@ int main(void)
 @pytest.mark.release
 @pytest.mark.tier(3)
 def test_the_wheel_stands_alone(built, tmp_path):
-    """An empty environment gets distlab and NumPy and nothing else; results are those of this build."""
+    """In an empty environment, distlab without extras draws, and its results are those of this build."""
     venv.create(tmp_path / "env", with_pip=True)
     python = tmp_path / "env/bin/python"
     run(python, "-m", "pip", "install", "-q", "--disable-pip-version-check", built[1])
@@ -120,6 +120,7 @@ def test_the_wheel_stands_alone(built, tmp_path):
     import distlab as dl
 
     assert said["latency"] == dl.run("queueing.station", jobs=2000).latency_mean
+    run(python, "-m", "distlab", "export", "queueing.station", "jobs=200", "a.png", cwd=tmp_path)
     run(python, "-m", "distlab", "doctor", cwd=tmp_path)
     run(python, "-m", "distlab", "notebooks", tmp_path / "lessons", cwd=tmp_path)
     assert list((tmp_path / "lessons").rglob("*.ipynb"))

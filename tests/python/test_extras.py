@@ -7,13 +7,12 @@ import tomllib
 from pathlib import Path
 from types import SimpleNamespace
 
-import pandas
 import pytest
 import scipy
 from packaging.requirements import Requirement
 
 import distlab as dl
-from distlab._base import extras, style
+from distlab._base import extras
 from distlab._base.checks import need
 from distlab._base.extras import lacking
 from distlab.cli import doctor
@@ -42,7 +41,7 @@ def test_an_installed_package_reads_its_metadata(tmp_path: Path, monkeypatch: py
     (tmp_path / "distlab-1.dist-info/METADATA").write_text("".join(f"Requires-Dist: {x}\n" for x in lines))
     monkeypatch.syspath_prepend(tmp_path)
     monkeypatch.setattr(extras, "ROOT", tmp_path)
-    assert extras.libraries.__wrapped__() == {"studies": {"scipy": "1.99"}}
+    assert extras.libraries.__wrapped__() == {extras.ALWAYS: {"numpy": "2.0"}, "studies": {"scipy": "1.99"}}
 
 
 @pytest.mark.parametrize("extra", ["sweep", "notebooks", "docs"])
@@ -69,10 +68,14 @@ def test_the_command_fits_the_installation(system: str, tool: str, command: str)
         assert extras.advice("yaml", "yaml") == f"(part of distlab[yaml]): {command}"
 
 
-def test_plots_warn_of_an_old_matplotlib(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("matplotlib.__version__", "3.8.4")
-    with pytest.warns(dl.DistlabWarning, match=r'3\.8\.4 is installed .* "matplotlib>=3\.9"'):
-        style.require()
+def test_a_plain_installation_has_what_the_first_picture_needs() -> None:
+    assert extras.libraries()[extras.ALWAYS].keys() >= {
+        "numpy",
+        "pandas",
+        "matplotlib",
+        "cloudpickle",
+        "tqdm",
+    }
 
 
 @pytest.mark.parametrize(
@@ -99,9 +102,9 @@ def test_samplers_refuse_an_old_scipy_that_quorums_accept(monkeypatch: pytest.Mo
 
 
 def test_an_old_library_that_may_work_gets_a_warning(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(pandas, "__version__", "2.1.4")
-    with pytest.warns(dl.DistlabWarning, match=r"pandas 2\.2 or later, but 2\.1\.4"):
-        assert need("pandas", "sweep") is pandas
+    monkeypatch.setattr(scipy, "__version__", "1.12.4")
+    with pytest.warns(dl.DistlabWarning, match=r"scipy 1\.13 or later, but 1\.12\.4"):
+        assert need("scipy", "quorums") is scipy
 
 
 @pytest.mark.desktop
@@ -109,11 +112,12 @@ def test_the_doctor_names_what_is_old_or_missing(monkeypatch: pytest.MonkeyPatch
     def version(name: str) -> str:
         if name == "quickjs-ng":
             raise importlib.metadata.PackageNotFoundError(name)
-        return "1.14.1" if name == "scipy" else "9999"
+        return {"scipy": "1.14.1", "matplotlib": "3.8.4"}.get(name, "9999")
 
     monkeypatch.setattr(importlib.metadata, "version", version)
     monkeypatch.setattr("distlab._pages.cores.available", lambda: False)
     text = " ".join(" ".join(doctor.report()[0]).split())
+    assert "libraries matplotlib 3.8.4 is older than 3.9: " in text
     assert "extra quorums scipy 1.14.1 extra studies scipy 1.14.1 is older than 1.15: " in text
     assert 'pip install "scipy>=1.15" extra' in text and 'pip install "quickjs-ng>=0.12" page' in text
     assert "missing quickjs-ng: " in text and "page core missing" in text

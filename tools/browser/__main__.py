@@ -29,6 +29,7 @@ def gather(pyodide: Distribution, *, tests: bool) -> tuple[toolchain.Emscripten,
         print(f"Without PYODIDE=FOLDER, the tests have no {', '.join(PACKAGES['distribution_only'])}.")
     else:
         names += PACKAGES["distribution_only"]
+    selection.add_needs_of_distlab()
     selection.add([Requirement(name) for name in names])
     return emscripten, selection
 
@@ -38,7 +39,7 @@ def build(pyodide: Distribution, jobs: int, *, tests: bool) -> None:
     emscripten, selection = gather(pyodide, tests=tests)
     modules = extension.compile_modules(emscripten, pyodide, selection.files["numpy"], jobs)
     for wheel in extension.pack(modules, pyodide):
-        selection.add(selection.add_wheel(wheel))
+        selection.add_distlab(wheel)
         print(f"{wheel.name}: {wheel.stat().st_size / 1e6:.1f} MB")
     selection.compress_whole("distlab")
     folder = BUILD / ("tests" if tests else "pyodide")

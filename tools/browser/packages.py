@@ -6,13 +6,14 @@ import json
 import shutil
 import sys
 import tempfile
+import tomllib
 from pathlib import Path
 
 from packaging.requirements import Requirement
 from packaging.utils import canonicalize_name, parse_wheel_filename
 
 from browser import wheels
-from browser.common import SETTINGS, BuildError, replacing, run
+from browser.common import ROOT, SETTINGS, BuildError, replacing, run
 from browser.distribution import DOWNLOADS, LOCK, RUNTIME, Distribution, Entry, sha256
 
 PACKAGES: dict[str, list[str]] = SETTINGS["packages"]
@@ -83,6 +84,19 @@ class Selection:
                 raise BuildError(f"notebooks need {need}, but the version for Pyodide is {version}")
         if dependencies:
             self.add(dependencies)
+
+    def add_needs_of_distlab(self) -> None:
+        """Add the dependencies in pyproject.toml, except those that a build from PyPI cannot have."""
+        project = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))["project"]
+        needs = wheels.select_requirements(project["dependencies"], self.pyodide.python)
+        unavailable = PACKAGES["distribution_only"] if self.pypi_only else []
+        self.add([need for need in needs if need.name not in unavailable])
+
+    def add_distlab(self, wheel: Path) -> None:
+        """Add a wheel of distlab. Only NumPy loads with it; its import hook fetches the other libraries."""
+        needs = self.add_wheel(wheel)
+        entry = self.entries[parse_wheel_filename(wheel.name)[0]]
+        entry["depends"] = [need.name for need in needs if need.name == "numpy"]
 
     def pinned(self, need: Requirement) -> Requirement:
         """Return the requirement to request from PyPI, pinned to a version where possible.

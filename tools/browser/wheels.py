@@ -68,6 +68,14 @@ def imports(wheel: Path) -> list[str]:
 
 def requirements(wheel: Path, python: str) -> list[Requirement]:
     """What a wheel needs in a Pyodide with this version of Python."""
+    with ZipFile(wheel) as archive:
+        name = min((name for name in archive.namelist() if name.endswith(".dist-info/METADATA")), key=len)
+        lines = message_from_bytes(archive.read(name)).get_all("Requires-Dist", [])
+    return select_requirements(lines, python)
+
+
+def select_requirements(lines: list[str], python: str) -> list[Requirement]:
+    """Return the requirements that apply in a Pyodide with this version of Python."""
     markers = {
         "sys_platform": "emscripten",
         "platform_system": "Emscripten",
@@ -76,7 +84,4 @@ def requirements(wheel: Path, python: str) -> list[Requirement]:
         "python_version": python.rpartition(".")[0],
         "extra": "",
     }
-    with ZipFile(wheel) as archive:
-        name = min((name for name in archive.namelist() if name.endswith(".dist-info/METADATA")), key=len)
-        lines = message_from_bytes(archive.read(name)).get_all("Requires-Dist", [])
     return [need for need in map(Requirement, lines) if not need.marker or need.marker.evaluate(markers)]

@@ -55,8 +55,8 @@ def check() -> tuple[int, str]:
     project = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))
     testing = project["tool"]["cibuildwheel"]["test-requires"]
     building = [line for line in project["build-system"]["requires"] if not line.startswith("ziglang")]
-    # Pytest needs colorama on Windows, but pip resolves dependencies for the machine that it runs on.
-    fetch([*building, *testing, "colorama"])
+    # On Windows, pytest needs colorama and pandas tzdata, but pip resolves for the machine that it runs on.
+    fetch([*building, *project["project"]["dependencies"], *testing, "colorama", "tzdata"])
     stand_in_for_zig()
     shutil.rmtree(WHEELS, ignore_errors=True)
     steps = (

@@ -1,8 +1,8 @@
 """Send the user's classes and functions to worker processes.
 
-With cloudpickle, the code itself is sent, as it is in memory: that of a notebook, of a script, and of the
-user's own modules, which may have changed on disk since they were imported. Without it, workers import the
-code by name, which is not possible for a notebook or a script.
+The code itself is sent, as it is in memory: that of a notebook, of a script, and of the user's own modules,
+which may have changed on disk since they were imported. If a module holds something that cannot be pickled,
+such as a lock, workers import the code by name, which is not possible for a notebook or a script.
 """
 
 from __future__ import annotations
@@ -19,10 +19,9 @@ from collections.abc import Callable, Iterable
 from types import ModuleType
 from typing import Any
 
-from distlab._base import extras, global_generators, unsent_globals
+from distlab._base import global_generators, unsent_globals
 from distlab._base.reachable_code import Reach, is_global_generator
 
-ADVICE = "move it to a module that you import, or install cloudpickle"
 MODULE_HEADER = ("__name__", "__package__", "__path__", "__file__")  # what relative imports need
 
 
@@ -36,12 +35,8 @@ class _ByName(pickle.Pickler):
     def reducer_override(self, value: object) -> Any:
         if is_global_generator(value):
             return global_generators.reduce(value)
-        if isinstance(value, (type, types.FunctionType)):
-            name = value.__qualname__
-            if value.__module__ == "__main__" or "<" in name:
-                where = "inside a function or as a lambda" if "<" in name else "in a notebook or script"
-                advice = f"{ADVICE} {extras.advice('cloudpickle', 'sweep')}"
-                raise CannotSend(f"{name.rpartition('<locals>.')[2]} is defined {where}; {advice}")
+        if isinstance(value, (type, types.FunctionType)) and value.__module__ == "__main__":
+            raise pickle.PicklingError("a worker cannot import a notebook or a script")
         return NotImplemented
 
 
@@ -79,10 +74,12 @@ def _list_with_packages(module_name: str) -> list[str]:
     return list(itertools.accumulate(module_name.split("."), "{}.{}".format))
 
 
-def _by_value(cloudpickle: ModuleType, value: object, modules: Iterable[str]) -> bytes:
+def _by_value(value: object, modules: Iterable[str]) -> bytes:
+    import cloudpickle
+
     copies: dict[int, _Call] = {}  # by the id of the module
 
-    class ByValue(cloudpickle.Pickler):  # type: ignore[name-defined,misc]
+    class ByValue(cloudpickle.Pickler):
         """A pickler that keeps code's file names for error messages; cloudpickle alone can drop them."""
 
         def reducer_override(self, value: object) -> Any:
@@ -127,21 +124,17 @@ def pack(
     `modules` are sent as they are in memory, even if the value uses none of their code. With
     `may_omit_globals`, the last resort is to leave out the globals of which a worker needs no copy.
     """
-    failure = None
-    try:
-        import cloudpickle
+    import cloudpickle
 
-        return _by_value(cloudpickle, value, modules), None
-    except ImportError:
-        pass
+    try:
+        return _by_value(value, modules), None
     except unsent_globals.PICKLING_ERRORS as error:
         failure = error
     file = io.BytesIO()
     try:
         _ByName(file).dump(value)
-    except (CannotSend, pickle.PicklingError, TypeError, AttributeError, RuntimeError) as error:
-        if failure is None:
-            raise CannotSend(str(error)) from None
+    except (pickle.PicklingError, TypeError, AttributeError, RuntimeError):
+        pass
     else:
         return file.getvalue(), _list_definitions(value)
     unsent = unsent_globals.find(value, cloudpickle.dumps)
@@ -153,7 +146,7 @@ def pack(
         )
     try:
         with unsent_globals.replaced(unsent):
-            return _by_value(cloudpickle, value, modules), None
+            return _by_value(value, modules), None
     except unsent_globals.PICKLING_ERRORS as error:
         raise CannotSend(f"the code or a value that it uses cannot be sent to a process ({error})") from None
 

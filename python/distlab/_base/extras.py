@@ -1,4 +1,4 @@
-"""The optional libraries with their oldest supported versions, and the command that installs them."""
+"""The libraries with their oldest supported versions, and the command that installs them."""
 
 from __future__ import annotations
 
@@ -13,6 +13,7 @@ from pathlib import Path
 
 from distlab._base import browser
 
+ALWAYS = ""  # stands for the extra of the libraries that every installation has
 FOR_DEVELOPERS = ("test", "real", "docs", "site", "dev")
 PACKAGES = {  # the packages to install for a module, where they differ from the module's name
     "yaml": ("PyYAML",),
@@ -32,7 +33,8 @@ def _requirements() -> list[str]:
 
         project = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))["project"]
         extras = project["optional-dependencies"]
-        return [f'{line}; extra == "{extra}"' for extra, lines in extras.items() for line in lines]
+        optional = [f'{line}; extra == "{extra}"' for extra, lines in extras.items() for line in lines]
+        return [*project["dependencies"], *optional]
     from importlib import metadata
 
     try:
@@ -46,9 +48,9 @@ def libraries() -> dict[str, dict[str, str]]:
     """Return {extra: {library: oldest version}}, without developers' extras and platform-specific lines."""
     by_extra: dict[str, dict[str, str]] = {}
     for line in _requirements():
-        parts = re.fullmatch(r'([\w.-]+)>=([\d.]+); extra == "(\w+)"', line)
+        parts = re.fullmatch(r'([\w.-]+)>=([\d.]+)(?:; extra == "(\w+)")?', line)
         if parts and parts[3] not in FOR_DEVELOPERS:
-            by_extra.setdefault(parts[3], {})[parts[1]] = parts[2]
+            by_extra.setdefault(parts[3] or ALWAYS, {})[parts[1]] = parts[2]
     return by_extra
 
 

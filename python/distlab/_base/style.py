@@ -18,8 +18,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from distlab._base import fonts, labels, measured, on_screen, picture_output, plot_description, verbatim
 from distlab._base.aliases import FilePath, JsonObject
-from distlab._base.checks import boolean, need
-from distlab._base.extras import advice
+from distlab._base.checks import boolean
 from distlab._base.files import check_folder
 from distlab._base.units import number
 
@@ -65,15 +64,6 @@ def look(index: int, count: int) -> Look:
 
     scale = matplotlib.colormaps["viridis"]
     return Look(scale(0.92 * index / (count - 1)), LINES[index % len(LINES)], marker)
-
-
-def require() -> None:
-    """Raise an ImportError that says what to install if matplotlib is missing."""
-    try:
-        import matplotlib.figure  # noqa: F401
-    except ImportError as error:
-        raise ImportError(f"plots need matplotlib {advice('matplotlib', 'notebooks')}") from error
-    need("matplotlib", "notebooks")  # warns of an old version
 
 
 class _Footnote(NamedTuple):
@@ -224,7 +214,6 @@ def check_axes(ax: object) -> None:
 
 def canvas(ax: Axes | None, size: tuple[float, float] = SIZE) -> tuple[Figure | None, Axes]:
     """(figure, axes): a new styled figure, or None and the caller's own axes."""
-    require()
     if ax is not None:
         check_axes(ax)
         verbatim.spare(ax)
@@ -245,7 +234,6 @@ def dressed(ax: Axes) -> Axes:
 
 def panels(size: tuple[float, float], rows: int, columns: int, **grid: Any) -> tuple[Figure, list[Axes]]:
     """A new styled figure with its panels, row by row. `grid` goes to `Figure.subplots`."""
-    require()
     from matplotlib.figure import Figure
 
     figure = Figure(figsize=size, facecolor="white")

@@ -236,7 +236,7 @@ class ReadinessGate(HasWarnings):
         ]
 
     def frame(self) -> DataFrame:
-        """``table`` as a pandas DataFrame (needs the sweep extra)."""
+        """``table`` as a pandas DataFrame."""
         return make_frame(self.table(), self.warnings)
 
     def head(self) -> str:

@@ -29,7 +29,6 @@ from pathlib import Path
 from typing import IO, NamedTuple, NoReturn
 
 from distlab._base.aliases import JsonObject
-from distlab._base.checks import need
 from distlab._engine import processes
 from distlab._grading import answers, clean_processes
 from distlab._grading.link import Link
@@ -97,11 +96,13 @@ class _Process:
     child: clean_processes.Forked | subprocess.Popen[bytes]
 
     def __init__(self, job: Job, limits: Limits, core: int) -> None:
+        import cloudpickle
+
         self.limits, self.core, self.end = limits, core, time.monotonic() + limits.clock
         settings = {name: value for name, value in os.environ.items() if not name.startswith("DISTLAB_")}
         if lessons := os.environ.get("DISTLAB_NOTEBOOKS"):
             settings["DISTLAB_NOTEBOOKS"] = os.path.abspath(lessons)
-        packed = need("cloudpickle", "notebooks").dumps(job)
+        packed = cloudpickle.dumps(job)
         self.folder = tempfile.TemporaryDirectory(prefix="distlab-grade-", ignore_cleanup_errors=True)
         (work := Path(self.folder.name, "work")).mkdir()
         self.output = tempfile.TemporaryFile()  # noqa: SIM115 - until `close`

@@ -103,7 +103,7 @@ class Anomaly:
     @overload
     def plot(self, ax: Axes) -> Axes: ...
     def plot(self, ax: Axes | None = None) -> Picture | Axes:
-        """Plot the transactions and the dependencies between them (needs the notebooks extra)."""
+        """Plot the transactions and the dependencies between them."""
         from distlab._histories.cycle import plot_cycle
 
         return plot_cycle(self, ax)

@@ -221,10 +221,9 @@ class History:
         return History(core, self.source, Reading(left_out=self.reading.left_out), _tied=self._tied)
 
     def frame(self) -> DataFrame:
-        """The operations as a pandas DataFrame, with times in nanoseconds (needs the sweep extra)."""
-        from distlab._base.checks import need
+        """The operations as a pandas DataFrame, with times in nanoseconds."""
+        import pandas
 
-        pandas = need("pandas", "sweep")
         frame = pandas.DataFrame([op[1:] for op in self], columns=list(COLUMNS))
         for name in ("key", "argument", "result"):
             frame[name] = pandas.Series([op[COLUMNS.index(name) + 1] for op in self], dtype=object)

@@ -272,7 +272,7 @@ class IsolationVerdict:
     @overload
     def plot(self, name: str | None = None, ax: Axes = ...) -> Axes: ...
     def plot(self, name: str | None = None, ax: Axes | None = None) -> Picture | Axes:
-        """Plot a case of an anomaly, by default the one that breaks the level (needs the notebooks extra)."""
+        """Plot a case of an anomaly, by default the one that breaks the level."""
         shown = self[name] if name is not None else self.witness or next(iter(self.anomalies.values()), None)
         if shown is None:
             raise ValueError(f"there is no anomaly to plot: the verdict is {self.words!r}")

@@ -27,7 +27,6 @@ def plot_verdict(
     verdict: Verdict | Guarantee, ax: Axes | None = None, limit: int = 200, by: str = "time"
 ) -> Picture | Axes:
     """Plot the operations over time or by the order of events; the witness has a red outline."""
-    style.require()
     drawn, lanes, _ = bars(verdict, limit, by=by)
     timed = by == "time" and verdict.history.parts["timed"]
     span = max([b.end for b in drawn], default=1.0) - min([b.start for b in drawn], default=0.0)

@@ -197,7 +197,7 @@ class Guarantee:
     @overload
     def plot(self, ax: Axes, *, limit: int = 40) -> Axes: ...
     def plot(self, ax: Axes | None = None, *, limit: int = 40) -> Picture | Axes:
-        """Plot the earliest violation with what happened around it (needs the notebooks extra)."""
+        """Plot the earliest violation with what happened around it."""
         from distlab._histories.plot import plot_verdict
 
         return plot_verdict(

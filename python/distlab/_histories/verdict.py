@@ -464,7 +464,7 @@ class Verdict:
     @overload
     def plot(self, ax: Axes, *, limit: int = 200) -> Axes: ...
     def plot(self, ax: Axes | None = None, *, limit: int = 200) -> Picture | Axes:
-        """Plot the operations as bars, with a line for each process (needs the notebooks extra).
+        """Plot the operations as bars, with a line for each process.
 
         The witness is red. If the history is linearizable, marks show when each operation can take effect. At
         most ``limit`` operations are drawn. Returns a Picture, or the axes if ``ax`` is given.

@@ -82,11 +82,11 @@ class Table:
         return self
 
     def frame(self) -> DataFrame:
-        """The rows as a pandas DataFrame (needs the sweep extra)."""
-        from distlab._base.checks import need
+        """The rows as a pandas DataFrame."""
+        import pandas
 
         cells = {k: [None if c is BLANK else c for c in v] for k, v in self.columns.items()}
-        return need("pandas", "sweep").DataFrame(cells)
+        return pandas.DataFrame(cells)
 
 
 class FileTable(Table):

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from distlab._base.aliases import Array
-from distlab._base.checks import UnknownNameError, need, short
+from distlab._base.checks import UnknownNameError, short
 from distlab._inputs import dotted
 from distlab._outputs import cells, export, named, omitted, warned
 
@@ -85,7 +85,8 @@ def _combine_runs(sweep: Sweep, name: str) -> object:
 
 
 def _make_frame(result: Run | Sweep, columns: Mapping[str, object], marks: Mapping[str, Array]) -> DataFrame:
-    pandas = need("pandas", "sweep")
+    import pandas
+
     frame: DataFrame = pandas.DataFrame({**columns, **export.rename_apart(marks, columns)})
     frame.attrs.update(warned.make_attributes(result.warnings))
     return frame

@@ -353,13 +353,13 @@ class Comparison(Stored, Explainable):
         return rows
 
     def frame(self, column=None):
-        """``table`` as a pandas DataFrame, with good runs and warnings (needs the sweep extra)."""
+        """``table`` as a pandas DataFrame, with good runs and warnings."""
         from distlab._outputs.export import comparison_frame
 
         return comparison_frame(self, column)
 
     def plot(self, column=None, ax=None, *, title=None, slide=False):
-        """Plot what changed most, or the differences of one column (needs the notebooks extra).
+        """Plot what changed most, or the differences of one column.
 
         By default it shows up to three columns that changed beyond the noise, failures first, with the values
         of both sides and their difference. With ``column`` or ``ax`` it is a forest plot of that column, or

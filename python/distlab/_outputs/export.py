@@ -1,4 +1,4 @@
-"""Convert results to xarray Datasets and pandas DataFrames. Both libraries are optional."""
+"""Convert results to xarray Datasets and pandas DataFrames."""
 
 from __future__ import annotations
 
@@ -69,7 +69,9 @@ def make_frame(
     `points` has the point of each row. Without it, the rows are not points, and each warning marks them all.
     `options` are those of `pandas.DataFrame`.
     """
-    frame: DataFrame = need("pandas", "sweep").DataFrame(table, **options)
+    import pandas
+
+    frame: DataFrame = pandas.DataFrame(table, **options)
     row_points = np.zeros(len(frame), int) if points is None else np.asarray(points, int)
     marking = [notice._replace(points=()) for notice in stored] if points is None else stored
     warned_points = (point for notice in marking for point in notice.points)
@@ -202,7 +204,8 @@ def _add_series(sweep, dims, data, coords):
 
 def sweep_frame(sweep, per, columns=None):
     """The DataFrame of a sweep; see Sweep.frame."""
-    pandas = need("pandas", "sweep")
+    import pandas
+
     kept, per = [*sweep.tables, *sweep.data.series], sweep.model._output_name(per)
     if one_of("per", per, ("rep", "point", *kept)) in kept:
         if columns is not None:
@@ -281,12 +284,16 @@ def _with_names(sweep, columns, per, results):
 
 def make_words(texts: Sequence[str]) -> object:
     """Return verdicts in words as a column of a frame, in which only yes is true."""
-    return need("pandas", "sweep").Series([Word(text) for text in texts], dtype=object)
+    import pandas
+
+    return pandas.Series([Word(text) for text in texts], dtype=object)
 
 
 def _output_frame(sweep, output):
     """The rows of a kept table or series, with the coordinates of their points."""
-    pandas, places = need("pandas", "sweep"), _places(sweep)
+    import pandas
+
+    places = _places(sweep)
     about = {column.name: column for column in sweep.model.outputs[output].columns}
     if output in sweep.tables:
         point, columns = sweep.tables[output]["point"], named.flat_table(sweep, output)
@@ -318,7 +325,9 @@ def _output_frame(sweep, output):
 
 def comparison_frame(comparison: Comparison, column: str | None) -> DataFrame:
     """The DataFrame of a comparison; see Comparison.frame."""
-    frame: DataFrame = need("pandas", "sweep").DataFrame(comparison.table(column))
+    import pandas
+
+    frame: DataFrame = pandas.DataFrame(comparison.table(column))
     added = _make_group_columns({dim: frame[dim].to_numpy() for dim in comparison.dims})
     _, shares = comparison._left_out(comparison.column(column or comparison.main_column).name)
     if (shares > omitted.ROUNDING).any():

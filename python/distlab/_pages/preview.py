@@ -23,15 +23,12 @@ PIXELS = 76  # page pixels per inch of the figure; the image has twice as many, 
 
 
 def html(sweep: Sweep) -> str:
-    """Return the preview as an HTML image; "" for a single point or without Matplotlib."""
+    """Return the preview as an HTML image; "" for a single point."""
     if sweep.points < 2:
         return ""
     try:
         with warnings.catch_warnings(action="ignore"), np.errstate(all="ignore"):
-            style.require()
             return _image(sweep)
-    except ImportError:
-        return ""
     except Exception as error:  # noqa: BLE001  # the table must still appear
         return markup.quiet(f"No picture: {markup.escape(error, 300)}")
 

@@ -63,7 +63,7 @@ def plot(
     logy: bool | None = None,
     slide: bool = False,
 ) -> Picture | Any:  # Any: the caller's axes
-    """Plot one result, or several in one picture (needs the notebooks extra).
+    """Plot one result, or several in one picture.
 
     Parameters
     ----------
@@ -106,7 +106,6 @@ def plot(
 
 def draw(data: object, request: Request) -> Picture | Axes:
     """Plot `data` like `plot`, whose other arguments are given as a `Request`."""
-    style.require()
     return with_guess.draw(lambda actual_request: _draw(data, actual_request), request)
 
 

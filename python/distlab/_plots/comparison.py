@@ -46,7 +46,6 @@ def plot_compare(
     slide: bool = False,
 ) -> Picture | Axes:
     """See `Comparison.plot`."""
-    style.require()
     if not isinstance(title, str | None):
         raise TypeError(f"title must be text, not {short(title)}")
     both_sides = Sides(comparison, names_choices=True)

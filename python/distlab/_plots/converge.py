@@ -38,7 +38,6 @@ def plot_convergence(
     `point` is an index, a tuple of indices or a dict of coordinates, by default the point with the widest
     interval relative to its mean.
     """
-    style.require()
     about = sweep.column(column or sweep.main_column)
     name = about.name
     if sweep.model.exact or sweep.reps < 3:

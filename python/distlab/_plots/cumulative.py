@@ -33,7 +33,6 @@ def plot_distribution(
 
     A density is not drawn, because it would need a choice of bins or bandwidth and cannot show point masses.
     """
-    style.require()
     figure, ax = style.canvas(ax)
     ends = [float(distribution.quantile(p)) for p in (0.0, 0.001, 0.9995 if tail else 0.997)]
     unit = getattr(distribution, "unit", "s")

@@ -5,7 +5,6 @@ from __future__ import annotations
 from dataclasses import fields, replace
 from typing import Any, overload
 
-from distlab._base import style
 from distlab._base.aliases import Axes
 from distlab._base.checks import suggestion
 from distlab._base.style import Picture
@@ -26,7 +25,6 @@ def plot_run(
     run: Run, what: str | None = None, ax: Axes | None = None, tail: bool = False, **options: Any
 ) -> Picture | Axes:
     """See `Run.plot`. The options are those of `dl.plot`."""
-    style.require()
     known = [field.name for field in fields(Request) if not field.name.startswith("_")]
     for name in sorted(options.keys() - known):
         raise TypeError(f"plot() has no argument {name!r}{suggestion(name, [*known, 'tail'])}")

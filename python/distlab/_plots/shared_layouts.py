@@ -205,7 +205,6 @@ def picture(
 
     If `ax` is given, draw into it and return it instead. It must hold one Axes for each panel.
     """
-    style.require()
     Request(title=title, guess=guess)  # raises if the title or the guess is invalid
     layout = lay_out(data, **how)
     figure = None

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, overload
 
 import numpy as np
 
-from distlab._base.checks import need, text_table, unknown
+from distlab._base.checks import text_table, unknown
 from distlab._markup import markup
 from distlab._real import records
 from distlab._real.records import Measurement
@@ -64,7 +64,9 @@ class Measurements(Sequence[Measurement]):
 
     def frame(self) -> DataFrame:
         """The `array` as a pandas data frame, with a further column for each name in the settings."""
-        frame = need("pandas", "sweep").DataFrame(self.array)
+        import pandas
+
+        frame = pandas.DataFrame(self.array)
         for name in dict.fromkeys(name for row in self for name in row.setting):
             frame[f"setting_{name}" if name in frame else name] = [row.setting.get(name) for row in self]
         return frame

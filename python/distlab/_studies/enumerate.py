@@ -147,7 +147,7 @@ class Enumeration(OneRow):
         raise TypeError(f"by must be a column or a list of columns, not {type(by).__name__}")
 
     def frame(self, by: str | Sequence[str] | None = None) -> DataFrame:
-        """``outcomes`` as a pandas DataFrame (needs the sweep extra)."""
+        """``outcomes`` as a pandas DataFrame."""
         return make_frame(self.outcomes(by), self.warnings)
 
     def choices(self, run: SupportsIndex) -> Choices:

@@ -12,7 +12,6 @@ import numpy as np
 
 from distlab._base import spreadsheets
 from distlab._base.aliases import Array, JsonObject
-from distlab._base.checks import need
 from distlab._base.files import write_text
 from distlab._traces import data
 from distlab._traces.data import Record
@@ -31,7 +30,8 @@ THREADS = {EVENTS: "events", STATES: "state", DOWN: "down", PAUSED: "paused"}
 
 def frame(trace: Trace) -> DataFrame:
     """The DataFrame of a trace; see Trace.frame."""
-    pandas = need("pandas", "sweep")
+    import pandas
+
     names, rows = trace.names, trace._plain(slice(None))
     kinds = [names.types[row[1]] for row in rows]
     nodes = [*trace.nodes, None]

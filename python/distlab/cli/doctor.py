@@ -13,7 +13,7 @@ from typing import Any
 from distlab import _core
 from distlab._base import browser
 from distlab._base.descriptors import describe
-from distlab._base.extras import lacking, libraries, remedy
+from distlab._base.extras import ALWAYS, lacking, libraries, remedy
 from distlab._pages import cores
 
 PACKAGE = Path(__file__).resolve().parent.parent
@@ -57,12 +57,9 @@ def _source(*parts: str) -> list[Path]:
 
 def report() -> tuple[list[str], bool]:
     """The lines that `distlab doctor` prints, and whether all checks passed."""
-    import numpy
-
     facts = [
         ("distlab", _core.VERSION),
         ("python", f"{platform.python_version()} ({sys.executable})"),
-        ("numpy", numpy.__version__),
         ("system", f"{platform.system()} {platform.machine()}"),
         ("cores", f"{_core.cores()} for this process"),
         ("models", str(len(_core.models()))),
@@ -71,7 +68,9 @@ def report() -> tuple[list[str], bool]:
     if flags:
         facts.append(("build", str(flags)))
     lines = [f"{name:<9} {value}" for name, value in facts]
-    lines += [f"{'extra ' + extra:<16} {_extra(extra, names)}" for extra, names in libraries().items()]
+    for extra, names in libraries().items():
+        title = "libraries" if extra == ALWAYS else f"extra {extra}"
+        lines.append(f"{title:<16} {_extra(extra, names)}")
     lines.append(f"{'page core':<16} {'installed' if cores.available() else NO_PAGE_CORE}")
     for name, value in config().items():
         if isinstance(value, Exception):

@@ -17,7 +17,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from distlab import _core
-from distlab._base.checks import need, unknown, warn
+from distlab._base.checks import unknown, warn
 from distlab._base.files import check_file, replace
 from distlab._base.notices import recording
 from distlab._engine.load import load
@@ -47,12 +47,14 @@ class Rows:
 
     def frame(self) -> DataFrame:
         """The rows as a pandas DataFrame; a ratio or a histogram becomes plain columns."""
+        import pandas
+
         rows = self.array
         if any(rows.dtype[name].names for name in rows.dtype.names or ()):
             if not isinstance(self._result, Run):
                 raise Mistake(f"the table {self._name} has ratios or histograms: pick a row with --point P")
             rows = self._result.table(self._name)
-        frame = need("pandas", "sweep").DataFrame(rows)
+        frame = pandas.DataFrame(rows)
         for name in rows.dtype.names or ():
             if rows.dtype[name].kind == "S":  # texts of the core are UTF-8
                 frame[name] = frame[name].str.decode("utf-8")

@@ -9,7 +9,7 @@ from collections import defaultdict
 from pathlib import Path
 
 from distlab._base import browser, files
-from distlab._base.checks import check_seed, need, real, size
+from distlab._base.checks import check_seed, real, size
 from distlab._grading import grades, limits, page, table
 from distlab.cli import lessons
 from distlab.cli.terminal import EXIT_DONE, EXIT_INTERRUPTED, PROG, Mistake, Parser, _complain, write_rows
@@ -89,7 +89,6 @@ def command(argv: list[str]) -> int:
     answer_limits = limits.Limits(real("--seconds", args.seconds, 1, 86_400), size("--memory", args.memory))
     stem = files.check_path(args.output).removesuffix(".csv").removesuffix(".html")
     files.check_folder(stem)
-    need("cloudpickle", "notebooks")
     folder = Path(args.folder)
     roster = lessons.listed_class(args.class_list)
     if roster and Path(f"{stem}.csv").exists() and args.class_list.samefile(f"{stem}.csv"):

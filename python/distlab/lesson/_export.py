@@ -81,11 +81,11 @@ def title_of(notebook: NotebookNode) -> str:
 
 def smaller(found: re.Match[str]) -> str:
     """A plot with a palette of 64 colours, which takes less than half of the bytes."""
-    try:
-        from PIL import Image
+    from PIL import Image
 
+    try:
         picture = Image.open(io.BytesIO(base64.b64decode(found[0]))).convert("RGBA")
-    except (ImportError, OSError, ValueError):
+    except (OSError, ValueError):
         return found[0]
     if picture.getcolors(PLOT_COLOURS) is None or picture.getchannel("A").getextrema() != (255, 255):
         return found[0]

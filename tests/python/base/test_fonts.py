@@ -6,15 +6,12 @@ import os
 import warnings
 
 import pytest
-
-import distlab as dl
-from distlab._base import browser, fonts
-
-pytest.importorskip("matplotlib", reason="optional: matplotlib is not installed")
-
 from matplotlib import font_manager
 from matplotlib.figure import Figure
 from matplotlib.ft2font import FT2Font
+
+import distlab as dl
+from distlab._base import browser, fonts
 
 NOWHERE = "\U000f1234"  # a private code point
 

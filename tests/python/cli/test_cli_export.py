@@ -4,6 +4,7 @@ import json
 import math
 
 import numpy as np
+import pandas
 import pytest
 
 import distlab as dl
@@ -13,7 +14,6 @@ from distlab._traces import export
 
 STATION, RAFT = "queueing.station", "consensus.raft"
 SHORT = {"nodes": 3, "duration": 1.0}
-pandas = pytest.importorskip("pandas", reason="optional: pandas")
 
 
 @pytest.fixture

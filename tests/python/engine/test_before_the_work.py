@@ -27,11 +27,9 @@ def idle(monkeypatch: pytest.MonkeyPatch) -> None:
 @pytest.mark.parametrize(
     ("words", "module", "extra"),
     [
-        ([*SWEEP, "--plot", "a.png"], "matplotlib", "notebooks"),
         (["export", "queueing.station", "jobs=200", "a.xlsx"], "openpyxl", "files"),
         (["export", "queueing.station", "jobs=200", "a.parquet"], "pyarrow", "files"),
-        (["export", "queueing.station", "jobs=200", "a.svg"], "matplotlib", "notebooks"),
-        (["export", "queueing.station", "jobs=200", "a.csv"], "pandas", "sweep"),
+        (["export", "queueing.station", "jobs=200", "a.nc"], "xarray", "sweep"),
     ],
 )
 @pytest.mark.usefixtures("idle")
@@ -43,7 +41,6 @@ def test_a_missing_extra_is_named_first(
     monkeypatch: pytest.MonkeyPatch,
     capsys: pytest.CaptureFixture[str],
 ) -> None:
-    pytest.importorskip("pandas", reason="optional: pandas is not installed")
     monkeypatch.chdir(tmp_path)
     monkeypatch.setitem(sys.modules, module, None)
     assert main(words) == 2

@@ -213,7 +213,6 @@ def test_a_number_without_a_unit_stays_text(label):
 
 
 def test_a_plot_over_time_names_the_parameter_time():
-    pytest.importorskip("matplotlib")
     with pytest.raises(ValueError, match='for its parameter time, write x="time_"'):
         dl.sweep(lambda time=1.0: time, time=[1, 2]).plot(x="time")
 

@@ -179,7 +179,6 @@ def test_a_pickle_keeps_the_code():
 
 
 def test_a_pickle_knows_its_edits_without_its_source_file(tmp_path):
-    pytest.importorskip("cloudpickle")
     source = tmp_path / "script.py"
     source.write_text("STEP = 1\ndef model(rng, size=1):\n    return {'x': STEP * size + rng.random()}\n")
     script = {"__name__": "__main__"}

@@ -62,7 +62,6 @@ def wrap(tmp_path, monkeypatch):
     ids="; ".join,
 )
 def test_a_module_that_is_sent_is_one_namespace(wrap, statements):
-    pytest.importorskip("cloudpickle")
     received = code_transfer.unpack(*code_transfer.pack(wrap(*statements)))
     assert [received(10), received(20)] == [10, 20]
     assert sys.modules["plant.core"].N == 1
@@ -75,7 +74,6 @@ def test_processes_see_an_assignment_to_a_module(wrap):
 
 def send(function):
     """Return what a worker receives of a function that it cannot import."""
-    pytest.importorskip("cloudpickle")
     return code_transfer.unpack(*code_transfer.pack(lambda n: function(n), may_omit_globals=True))
 
 

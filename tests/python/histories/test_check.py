@@ -329,7 +329,6 @@ def test_specifications_are_those_of_the_core():
 
 
 def test_pictures_and_pages():
-    pytest.importorskip("matplotlib")
     from matplotlib.figure import Figure
 
     bad = dl.generate_history("cas_register", ops=200, clients=4, values=3, keys=2, bug_rate=0.05, seed=2)
@@ -354,7 +353,6 @@ def test_pictures_and_pages():
 
 
 def test_the_key_of_an_outcome_has_no_red_outline():
-    pytest.importorskip("matplotlib")
     write = {"process": 0, "f": "write", "argument": 1, "call": 0, "ret": 10}
     read = {"process": 1, "f": "read", "result": None, "call": 20, "ret": 30}
     axes = dl.History.from_operations([write, read]).check_linearizable().plot().axes

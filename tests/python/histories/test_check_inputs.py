@@ -118,7 +118,8 @@ def test_times_that_step_back(tmp_path, capsys):
 
 
 def test_frames_as_pandas_makes_them():
-    pandas = pytest.importorskip("pandas")
+    import pandas
+
     frame = pandas.DataFrame(
         {"process": [0, 0, 1, 1], "type": ["invoke", "ok", "invoke", "ok"], "f": ["write"] * 2 + ["read"] * 2,
          "value": [1, 1, None, 1], "time": pandas.to_datetime([1, 2, 3, 4], unit="s"), "node": ["n1"] * 4}
@@ -131,7 +132,8 @@ def test_frames_as_pandas_makes_them():
 
 def test_frames_from_csv_files(tmp_path):
     """One list in a column makes text of all its cells."""
-    pandas = pytest.importorskip("pandas")
+    import pandas
+
     history = dl.generate_history("cas_register", ops=60, clients=4, values=4, crash_rate=0.1, seed=3)
     history.frame().to_csv(tmp_path / "h.csv")
     again = dl.History.from_frame(pandas.read_csv(tmp_path / "h.csv"))

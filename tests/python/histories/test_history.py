@@ -94,7 +94,6 @@ def test_every_form_gives_the_history_back(kind, tmp_path):
 
 
 def test_frames_give_the_history_back():
-    pytest.importorskip("pandas")
     history = dl.generate_history("cas_register", ops=100, clients=4, values=3, crash_rate=0.1, seed=2)
     frame = history.frame()
     assert list(frame.columns) == list(COLUMNS)

@@ -82,7 +82,8 @@ def test_the_table_of_the_isolation_model_is_a_history_with_the_same_verdicts(pa
 
 @pytest.mark.parametrize("model", ["transactions.engine", "transactions.saga"])
 def test_tables_of_transactions_are_read_as_arrays_and_frames(model) -> None:
-    pandas = pytest.importorskip("pandas")
+    import pandas
+
     run = dl.run(model, keep="history")
     table, expected = run.tables["history"], run.history.to_jsonl()
     assert dl.History.from_array(table).to_jsonl() == expected

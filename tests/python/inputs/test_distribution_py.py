@@ -95,7 +95,8 @@ def test_samples():
         d.text = "x"
     with pytest.warns(dl.DistlabWarning, match=r"50 samples say nothing about quantiles above p98"):
         dl.empirical(values[:50])
-    pandas = pytest.importorskip("pandas")
+    import pandas
+
     assert dl.empirical(pandas.Series(values)) == d
 
 

@@ -68,7 +68,8 @@ def test_one_way_delays_and_units(model):
 
 
 def test_names_order_the_places_and_nodes_stand_at_them(model):
-    pd = pytest.importorskip("pandas", reason="optional: pandas")
+    import pandas as pd
+
     rtt = pd.DataFrame([[2, 100], [120, 4]], index=["eu", "us"], columns=["eu", "us"])[["us", "eu"]]
     got = delays(model, 3, links=dl.topology(rtt, nodes=["eu", "us", "us"]), delay="9ms")
     assert np.array_equal(got, [[9, 50, 50], [60, 9, 2], [60, 2, 9]])
@@ -128,7 +129,8 @@ def test_mistakes_in_a_matrix_are_named(matrix, options, error, text):
 
 
 def test_names_that_differ_are_a_mistake():
-    pd = pytest.importorskip("pandas", reason="optional: pandas")
+    import pandas as pd
+
     rtt = pd.DataFrame([[0, 1], [1, 0]], index=["eu", "us"], columns=["eu", "asia"])
     with pytest.raises(ValueError, match="rows and columns must have the same names"):
         dl.topology(rtt)

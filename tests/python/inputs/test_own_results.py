@@ -59,7 +59,8 @@ def test_samples(name):
 
 
 def test_values_of_pandas():
-    pandas = pytest.importorskip("pandas")
+    import pandas
+
     frame = pandas.DataFrame({"Size [count]": [1, 2, 6], "wait": pandas.to_timedelta([1, 2, 3], "s")})
     assert [column.tolist() for column in stored(frame, frame)] == [[1, 2, 6], [10**9, 2 * 10**9, 3 * 10**9]]
     summary = pandas.Series({"mean": 2.0, "most": 6.0})

@@ -113,7 +113,8 @@ def test_tables_fill_blanks_with_parameters():
 
 
 def test_tables_from_every_shape_of_rows():
-    pandas = pytest.importorskip("pandas")
+    import pandas
+
     want = dl.run(probe.NAME, classes=dl.table([{"weight": 1.0, "rate": 5.0}, {"weight": 2.0}])).array
     array = np.array([(1.0, 5.0), (2.0, math.nan)], [("weight", "f8"), ("rate", "f8")])
     for rows in (

@@ -72,7 +72,8 @@ def test_masked_entries_and_empty_texts_are_blank():
 
 
 def test_a_missing_value_in_a_frame_of_integers_is_blank():
-    pd = pytest.importorskip("pandas", reason="optional: pandas")
+    import pandas as pd
+
     frame = pd.DataFrame([[0, 12], [None, 0]], dtype="Int64")
     assert dl.topology(frame).columns == dl.topology([[0, 12], [12, 0]]).columns
 
@@ -89,7 +90,9 @@ def test_a_region_of_azure_is_not_in_microseconds():
 
 def test_a_blank_delay_is_that_of_the_way_back():
     """A write from Tokyo takes 150 ms to the leader and back, and 12.5 ms for the copy in Ohio."""
-    frame = pytest.importorskip("pandas", reason="optional: pandas").read_csv(io.StringIO(UPPER), index_col=0)
+    import pandas as pd
+
+    frame = pd.read_csv(io.StringIO(UPPER), index_col=0)
     rows = "from=virginia, to=ohio, delay=6.25ms; from=ohio, to=tokyo, delay=70ms; from=tokyo, to=virginia; "
     rows += "from=virginia, to=tokyo, delay=75ms; nodes=virginia|ohio|tokyo, clients=tokyo"
     for links in (

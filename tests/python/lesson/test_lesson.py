@@ -10,8 +10,6 @@ import distlab as dl
 from distlab._base import front_end
 from distlab.lesson import Guess, OpenLesson, _figure, _page, _panel, _store
 
-pytest.importorskip("matplotlib")
-
 
 @pytest.fixture
 def shown(monkeypatch, tmp_path):

@@ -2,8 +2,6 @@
 
 import pytest
 
-pytest.importorskip("matplotlib", reason="optional: matplotlib is not installed")
-
 from distlab._base import style
 from distlab.lesson import Guess
 

@@ -7,9 +7,6 @@ import numpy as np
 import pytest
 
 import distlab as dl
-
-pytest.importorskip("matplotlib", reason="optional: matplotlib is not installed")
-
 from column_checks import check_column
 from distlab._base import labels
 from distlab._histories import clients

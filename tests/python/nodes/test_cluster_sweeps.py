@@ -50,6 +50,10 @@ class Mute(Counter):
 
 cluster = dl.Cluster([Counter] * 3, workload="g-counter", interval=0.1, duration=0.3, heal_time=0.6)
 """
+# A lock cannot be pickled, so workers must import this code by name.
+LOCKED_SOURCE = SOURCE.replace("STEP = 1", "import threading\nSTEP, LOCK = 1, threading.Lock()").replace(
+    "self.seen = {}", "with LOCK: self.seen = {}"
+)
 HERE = {"executor": "threads", "reps": 2}
 
 
@@ -193,9 +197,9 @@ def test_an_exception_names_its_row_and_line(cluster):
 
 
 @pytest.mark.desktop
-def test_without_cloudpickle_a_notebooks_classes_run_here(cluster, swept, monkeypatch):
-    monkeypatch.setitem(sys.modules, "cloudpickle", None)
-    with pytest.warns(dl.DistlabWarning, match="on one core: Counter is defined in a notebook.*cloudpickle"):
+def test_a_notebooks_classes_run_here_if_they_cannot_be_sent(swept):
+    cluster = cell(LOCKED_SOURCE)["cluster"]
+    with pytest.warns(dl.DistlabWarning, match="on one core: the global LOCK cannot be sent"):
         assert same(cluster.sweep(interval=[0.05, 0.1], loss=[0, 0.1], reps=3), swept)
     with pytest.raises(TypeError, match="cannot run in other processes"):
         cluster.sweep(executor="processes")
@@ -203,15 +207,20 @@ def test_without_cloudpickle_a_notebooks_classes_run_here(cluster, swept, monkey
 
 @pytest.mark.desktop
 def test_workers_never_run_a_module_that_has_changed_on_disk(tmp_path, monkeypatch):
-    (tmp_path / "my_counter.py").write_text(SOURCE)
     monkeypatch.syspath_prepend(tmp_path)
-    cluster = importlib.import_module("my_counter").cluster
-    monkeypatch.setitem(sys.modules, "my_counter", sys.modules.pop("my_counter"))
-    (tmp_path / "my_counter.py").write_text(SOURCE.replace("max(count,", "min(count + 1,"))
+
+    def import_and_edit(name, source):
+        (tmp_path / f"{name}.py").write_text(source)
+        importlib.invalidate_caches()
+        cluster = importlib.import_module(name).cluster
+        monkeypatch.setitem(sys.modules, name, sys.modules.pop(name))
+        (tmp_path / f"{name}.py").write_text(source.replace("max(count,", "min(count + 1,"))
+        return cluster
+
+    cluster = import_and_edit("my_counter", SOURCE)
     assert cluster.sweep(reps=1).fingerprints[0] == cluster.run().fingerprint
-    monkeypatch.setitem(sys.modules, "cloudpickle", None)
     with pytest.raises(RuntimeError, match=r"other code for Counter\.on_merge"):
-        cluster.sweep(reps=1)
+        import_and_edit("my_locked_counter", LOCKED_SOURCE).sweep(reps=1)
 
 
 def test_hash_seeds_change_nothing_even_if_the_nodes_iterate_over_sets(tmp_path):

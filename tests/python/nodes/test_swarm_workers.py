@@ -13,8 +13,6 @@ import pytest
 import distlab as dl
 from distlab._nodes import swarm_runs, swarm_workers
 
-pytest.importorskip("cloudpickle")
-
 RESTARTS = []
 
 

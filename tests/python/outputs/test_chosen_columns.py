@@ -1,13 +1,11 @@
 """A list of names as the key of a result gives a table with the means of these columns."""
 
-import sys
-
 import numpy as np
+import pandas
 import pytest
 
 import distlab as dl
 
-pandas = pytest.importorskip("pandas", reason="optional: pandas is not installed")
 STATION = "queueing.station"
 LIGHT = {"arrival_rate": 20, "jobs": 100}
 SHOP = {"topology": "name=web, calls=db; name=db", "jobs": 100}
@@ -128,10 +126,3 @@ def test_one_error_has_all_unknown_names(make_result):
 def test_a_mask_is_refused(grid):
     with pytest.raises(TypeError, match="expected a list of column names, but it contains True"):
         grid[[True, False]]
-
-
-def test_without_pandas_the_error_names_it(grid, monkeypatch):
-    monkeypatch.setitem(sys.modules, "pandas", None)
-    with pytest.raises(ImportError, match="this needs pandas, which is not installed"):
-        grid[["wait"]]
-    assert grid["wait"].shape == (3, 2)

@@ -124,9 +124,9 @@ def test_what_people_see(sweep):
     )
     assert rows[0]["value"] - rows[0]["baseline"] == pytest.approx(rows[0]["difference"])
     assert len(repr(c)) <= 100 and "paired" in c.summary() and len(c._repr_html_().encode()) <= 8192
-    pandas = pytest.importorskip("pandas")
+    import pandas
+
     assert isinstance(c.frame(), pandas.DataFrame) and len(c.frame()) == 4
-    pytest.importorskip("matplotlib")
     assert c.plot() is not None
 
 

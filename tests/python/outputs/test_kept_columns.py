@@ -6,7 +6,6 @@ from numpy.testing import assert_array_equal
 
 import distlab as dl
 
-pytest.importorskip("pandas")
 pytest.importorskip("xarray")
 RATIOS = ("goodput", "success_ratio")
 

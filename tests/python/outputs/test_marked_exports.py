@@ -5,6 +5,7 @@ import shlex
 import warnings
 
 import numpy as np
+import pandas
 import pytest
 
 import distlab as dl
@@ -12,7 +13,6 @@ from distlab import cli
 from distlab._plots.warning_marks import GID
 from distlab.lesson import _guarantees
 
-pandas = pytest.importorskip("pandas", reason="optional: pandas is not installed")
 pytestmark = pytest.mark.may_warn("guarantee", "overload")
 STATION = "queueing.station"
 SHORT = {"jobs": 100, "reps": 2}
@@ -139,20 +139,18 @@ def test_a_difference_is_marked_if_either_side_is(grid, over, baseline, marks, i
     [({"kind": "bars"}, [0.8]), ({"kind": "heat"}, [0.64, 0.25]), ({"y": "2 * wait"}, [110])],
 )
 def test_each_kind_of_plot_marks_the_point(grid, options, place):
-    require("matplotlib")
     (mark,) = find_marks(grid.plot(**{"x": "arrival_rate", "y": "latency"} | options))
     assert mark[: len(place)] == pytest.approx(place)
 
 
 def test_a_plot_over_time_marks_the_end_of_the_line(grid):
-    require("matplotlib")
     picture = grid.sel(servers=1).plot(x="time", y="queue_length")
     _, overloaded = (line.get_xydata() for line in picture.axes.lines if line.get_gid() == "series")
     assert find_marks(picture) == [overloaded[np.isfinite(overloaded[:, 1])][-1].tolist()]
 
 
 def test_the_plots_of_a_sample_and_a_comparison_mark_their_points(grid):
-    require("matplotlib", "scipy")
+    require("scipy")
     sample = dl.sample(STATION, vary={"arrival_rate": (10, 190)}, points=8, **SHORT)
     frame = sample.frame("point")
     throughputs = frame["throughput"][frame.filter(like="warned_").any(axis=1)].tolist()
@@ -162,7 +160,6 @@ def test_the_plots_of_a_sample_and_a_comparison_mark_their_points(grid):
 
 
 def test_what_a_lesson_expects_is_stored_but_not_shown(grid):
-    require("matplotlib")
     with warnings.catch_warnings():
         _guarantees.expect({"model": [STATION]})
         picture = grid.plot(y="latency")

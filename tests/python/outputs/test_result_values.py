@@ -20,7 +20,6 @@ RAFT: Any = {"nodes": 3, "duration": 1, "clients": 2, "client_pace": 50}
 
 
 def test_a_choice_is_shown_by_its_name(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
-    pytest.importorskip("pandas", reason="optional: pandas is not installed")
     run = dl.run("consensus.raft", **RAFT)
     assert run["linearizable"] == 1  # programs compare the number
     assert "linearizable  yes" in " ".join(repr(run.metrics).split("\n")).replace(
@@ -43,7 +42,6 @@ def test_runs_that_differ_in_a_choice_are_counted() -> None:
 
 
 def test_none_on_an_axis_of_numbers(capsys: pytest.CaptureFixture[str]) -> None:
-    pytest.importorskip("pandas", reason="optional: pandas is not installed")
     sweep = dl.sweep(STATION, capacity=[None, 5, 50], jobs=100, reps=2)
     assert np.array_equal(sweep.coords["capacity"], [np.nan, 5, 50], equal_nan=True)
     assert len(sweep.frame().query("capacity == 5")) == 2
@@ -89,7 +87,6 @@ def test_columns_by_name() -> None:
 
 
 def test_kept_outputs_as_frames() -> None:
-    pytest.importorskip("pandas", reason="optional: pandas is not installed")
     sweep = dl.sweep(STATION, arrival_rate=[50, 90], jobs=30, reps=2, keep={"jobs": None, "queue_length": 5})
     jobs, series = sweep.frame("jobs"), sweep.frame("queue_length")
     assert len(jobs) == len(sweep.tables["jobs"]) and set(jobs["arrival_rate"]) == {50, 90}
@@ -139,7 +136,8 @@ def test_a_program_from_standard_input_uses_processes() -> None:
 
 def test_text_stays_text_in_a_workbook(tmp_path: Path) -> None:
     pytest.importorskip("openpyxl", reason="optional: openpyxl is not installed")
-    pandas = pytest.importorskip("pandas", reason="optional: pandas is not installed")
+    import pandas
+
     sweep = dl.sweep(STATION, service={"=1+1": "5ms", "@b": "6ms"}, jobs=10, reps=1)
     assert cli.main(["export", sweep.save(tmp_path / "f.npz"), str(tmp_path / "f.xlsx")]) == 0
     assert pandas.read_excel(tmp_path / "f.xlsx")["service"].tolist() == ["=1+1", "@b"]

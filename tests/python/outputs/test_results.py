@@ -351,7 +351,6 @@ def test_results_cannot_be_changed_by_accident(sweep):
 
 
 def test_plots_are_drawn(sweep):
-    pytest.importorskip("matplotlib")
     assert sweep.plot() is not None and sweep.replay(0, keep=True).plot() is not None
 
 
@@ -363,7 +362,6 @@ def test_names_and_axes_that_do_not_fit(sweep):
             kept[name + "z"]
     with pytest.raises(dl.UnknownNameError, match="zz"):
         sweep.tables["zz"]
-    pytest.importorskip("matplotlib")
     with pytest.raises(TypeError, match=r"\bax\b.*5"):
         sweep.plot(ax=5)
     with pytest.raises(TypeError, match=r"\by\b.*5"):

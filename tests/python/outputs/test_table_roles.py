@@ -12,7 +12,6 @@ ROLES = dl.services.graph._roles
 
 @pytest.mark.parametrize("role", ROLES)
 def test_results_and_frames(role):
-    pytest.importorskip("pandas")
     run = dl.run(GRAPH, jobs=100, keep=role)
     assert role in run.tables and run.tables.get(role) is run.tables[ROLES[role]]
     assert role not in dl.run(GRAPH, jobs=100).tables
@@ -21,7 +20,6 @@ def test_results_and_frames(role):
 
 
 def test_plot_and_data_of_the_series():
-    pytest.importorskip("matplotlib")
     run = dl.run("queueing.station", jobs=100, keep="series")
     assert run.plot("series").png() == run.plot("queue_length").png()
     assert np.array_equal(run.series_data("series")[1], run.series_data("queue_length")[1])
@@ -29,7 +27,6 @@ def test_plot_and_data_of_the_series():
 
 @pytest.mark.parametrize("role", ROLES)
 def test_command_line(role, tmp_path, capsys):
-    pytest.importorskip("pandas")
     saved = str(dl.sweep(GRAPH, jobs=500, reps=2, keep=True).save(tmp_path / "s.npz"))
     outputs = []
     for name in (role, ROLES[role]):

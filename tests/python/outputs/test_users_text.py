@@ -48,7 +48,8 @@ def read_cells(path, name):
 
 
 def test_a_frame_differs_from_pandas_only_in_its_formulas(tmp_path):
-    pandas = pytest.importorskip("pandas")
+    import pandas
+
     columns = {"=a": ["=1", None, "x"], "b": pandas.Series([1, None, "@x"], dtype=object), "c": [-1.5, 0, 2]}
     frame = pandas.DataFrame(columns).set_axis(["=i", "j", "k"])
     spreadsheets.write_csv(frame, tmp_path / "t.csv")
@@ -84,12 +85,10 @@ def drawn(picture):
 
 @pytest.mark.parametrize("x", ["quorums", "node_availability"])
 def test_names_in_ticks_and_legends(sweep, x):
-    pytest.importorskip("matplotlib")
     assert {PRICE, "_old"} <= drawn(sweep.plot(x=x, y="read_availability"))
 
 
 def test_names_in_a_page_of_variants(tmp_path):
-    pytest.importorskip("matplotlib")
     text = 'model = "queueing.station"\nreps = 2\n[parameters]\njobs = 300\n'
     text += f'[variants."{PRICE}"]\nservers = 2\n[variants._old]\nservers = 3\n'
     (tmp_path / "base.toml").write_text(text)
@@ -98,7 +97,9 @@ def test_names_in_a_page_of_variants(tmp_path):
 
 
 def test_the_callers_own_mathematics_is_left_alone(sweep):
-    ax = pytest.importorskip("matplotlib.figure").Figure().add_subplot()
+    from matplotlib.figure import Figure
+
+    ax = Figure().add_subplot()
     own = ax.text(0, 0, r"$\lambda$")
     sweep.plot(x="node_availability", y="read_availability", ax=ax)
     ax.figure.savefig(io.BytesIO(), format="png")

@@ -222,7 +222,6 @@ def test_a_replayed_run_has_it_unless_it_is_about_the_sweep(code):
 
 @pytest.mark.parametrize("code", [code for code in CODES if code not in ABOUT_THE_SWEEP])
 def test_a_run_shows_it(code):
-    pytest.importorskip("pandas", reason="optional: pandas is not installed")
     run = make_sweep(code).replay(1)
     sentence = next(notice.sentence for notice in run.warnings if notice.code == code)
     assert sentence in str(run)
@@ -234,7 +233,6 @@ def test_a_run_shows_it(code):
 
 @each_code
 def test_a_plot_shows_it(code):
-    pytest.importorskip("matplotlib", reason="optional: matplotlib is not installed")
     sweep = make_sweep(code)
     sweep = sweep._like(warnings=tuple(notice for notice in sweep.warnings if notice.code == code))
     figure = sweep.plot(y=sweep.main_column).figure
@@ -247,7 +245,8 @@ def test_a_plot_shows_it(code):
 
 @each_code
 def test_frames_and_their_files_show_it(code, tmp_path):
-    pandas = pytest.importorskip("pandas", reason="optional: pandas is not installed")
+    import pandas
+
     sweep = make_sweep(code)
     frames = [sweep.frame(per, columns) for per in ("rep", "point") for columns in (None, sweep.main_column)]
     for frame in frames:
@@ -263,7 +262,6 @@ def test_frames_and_their_files_show_it(code, tmp_path):
 
 @each_code
 def test_a_table_of_chosen_columns_shows_it(code):
-    pytest.importorskip("pandas", reason="optional: pandas is not installed")
     sweep = make_sweep(code)
     table = sweep[[sweep.main_column]]
     assert find_rows(table[f"warned_{code}"]) == expect_points(code)

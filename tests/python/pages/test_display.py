@@ -1,7 +1,5 @@
 """A result shows itself: failures first, and a sweep with a small picture."""
 
-import sys
-
 import numpy as np
 import pytest
 
@@ -47,13 +45,7 @@ def test_a_failure_at_one_of_many_points_is_not_lost(overloaded):
 
 @pytest.mark.filterwarnings("error")
 def test_the_picture_is_small_and_runs_nothing(overloaded, monkeypatch):
-    pytest.importorskip("matplotlib")
     monkeypatch.setattr(block, "run_block", lambda *_: pytest.fail("simulated"))
     page = displayed(overloaded)
     assert '<img alt="services.graph: ' in page and "of the 3000 points" in page and len(page) < 120_000
     assert "<img" not in displayed(overloaded.sel(arrival_rate=5000))
-
-
-def test_without_matplotlib_there_is_the_table(overloaded, monkeypatch):
-    monkeypatch.setitem(sys.modules, "matplotlib.figure", None)
-    assert displayed(overloaded) == overloaded._repr_html_()

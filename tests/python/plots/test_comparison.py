@@ -4,9 +4,6 @@ import pickle
 
 import numpy as np
 import pytest
-
-pytest.importorskip("matplotlib", reason="optional: matplotlib is not installed")
-
 from matplotlib.figure import Figure
 
 import distlab as dl

@@ -9,7 +9,6 @@ import pytest
 import distlab as dl
 from distlab._base import style
 
-pytest.importorskip("matplotlib")
 formatters = pytest.importorskip("IPython.core.formatters")
 
 

@@ -2,12 +2,12 @@
 
 import numpy as np
 import pytest
+from matplotlib.figure import Figure
 
 import distlab as dl
 from distlab._base import style, units
 from distlab._outputs.main_columns import default_column
 
-Figure = pytest.importorskip("matplotlib.figure").Figure
 STATION = "queueing.station"
 
 

@@ -2,9 +2,6 @@
 
 import numpy as np
 import pytest
-
-pytest.importorskip("matplotlib", reason="optional: matplotlib is not installed")
-
 from matplotlib.figure import Figure
 from matplotlib.lines import Line2D
 

@@ -10,8 +10,6 @@ from distlab._outputs import summary
 from distlab._plots import course, faults, marks, readings, terms
 from distlab._plots.request import Request
 
-pytest.importorskip("matplotlib")
-
 GRAPH, STATION, RAFT = "services.graph", "queueing.station", "consensus.raft"
 SLOW = "kind=slow, node=db, at=3s, lasts=2s, amount=4"
 STORM = dl.preset("retry_storm", jobs=3600, faults=SLOW)

@@ -4,9 +4,6 @@ import numpy as np
 import pytest
 
 import distlab as dl
-
-pytest.importorskip("matplotlib", reason="optional: matplotlib is not installed")
-
 from distlab._plots import over_time
 
 

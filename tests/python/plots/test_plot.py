@@ -5,14 +5,11 @@ import sys
 
 import numpy as np
 import pytest
-
-import distlab as dl
-
-pytest.importorskip("matplotlib")
 from matplotlib.axes import Axes
 from matplotlib.collections import PolyCollection
 from matplotlib.figure import Figure
 
+import distlab as dl
 from distlab._plots import pictures
 
 STATION = "queueing.station"

@@ -2,14 +2,12 @@
 
 from typing import Any
 
-import pytest
-
 from distlab._plots import outcomes
 
 
 def painted(names: list[str], **how: Any) -> dict[str, str]:
-    figure = pytest.importorskip("matplotlib.figure")
-    colors = pytest.importorskip("matplotlib.colors")
+    from matplotlib import colors, figure
+
     ax = figure.Figure().subplots()
     outcomes.paint(ax, {"row": {name: [name] for name in names}}, **how)
     return {

@@ -7,7 +7,6 @@ import pytest
 import distlab as dl
 from distlab._base import style
 
-pytest.importorskip("matplotlib", reason="optional: matplotlib is not installed")
 RECIPES = {"simple": "herd_lock", "queue": "lock"}
 
 

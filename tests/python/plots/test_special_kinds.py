@@ -3,9 +3,6 @@
 from types import SimpleNamespace
 
 import pytest
-
-pytest.importorskip("matplotlib", reason="optional: matplotlib is not installed")
-
 from matplotlib.figure import Figure
 
 import distlab as dl

@@ -218,7 +218,6 @@ def test_closed_forms_do_not_assume_a_built_in_policy():
 
 
 def test_prequal_shows_the_published_effects():
-    pytest.importorskip("matplotlib")
     example = runpy.run_path(str(Path(__file__).parents[3] / "examples" / "prequal.py"))
 
     def p99(load, rule):

@@ -140,12 +140,13 @@ def in_a_worker(policy, module):
 
 
 def test_workers_get_the_present_values_of_a_module(module):
-    pytest.importorskip("cloudpickle")
     assert in_a_worker(lambda: module.WAIT, module) == 0.2
 
 
-def test_without_cloudpickle_workers_refuse_other_values(module, monkeypatch):
-    monkeypatch.setitem(sys.modules, "cloudpickle", None)
+def test_workers_that_must_import_a_module_refuse_other_values(module):
+    with open(module.__file__, "a") as file:  # a lock cannot be pickled
+        file.write("\nimport threading\nLOCK = threading.Lock()\ndef wait():\n    with LOCK: return WAIT")
+    importlib.reload(module).WAIT = 0.2
     with pytest.raises(RuntimeError, match="another value of WAIT"):
         in_a_worker(module.wait, module)
     assert in_a_worker(module.wait, module) == 0.1

@@ -39,7 +39,6 @@ class Bucket:
 
 @pytest.fixture(scope="module")
 def pool():
-    pytest.importorskip("cloudpickle")
     with executor.workers("processes", 1) as workers:
         yield workers
 
@@ -104,7 +103,6 @@ def test_a_token_ends_an_endless_loop(tmp_path, with_checkpoint):
 @pytest.mark.interrupt
 @pytest.mark.parametrize("where", [None, "processes"])
 def test_ctrl_c_ends_an_endless_loop(where):
-    pytest.importorskip("cloudpickle")
     driver, before = os.getpid(), set(multiprocessing.active_children())
 
     def endless():

@@ -114,12 +114,12 @@ def test_files_and_frames():
     assert fit.nodes.size == 8
     named = dl.fit_scalability(str(LOAD), columns=("clients", "requests_per_s"))
     assert named.params == fit.params
-    pandas = pytest.importorskip("pandas", reason="optional: pandas is not installed")
+    import pandas
+
     assert dl.fit_scalability(pandas.read_csv(LOAD)).params == fit.params
 
 
 def test_the_picture_has_the_points(tmp_path):
-    pytest.importorskip("matplotlib", reason="optional: matplotlib is not installed")
     picture = dl.fit_scalability(LOAD).plot()
     assert any(len(line.get_xdata()) == 8 for line in picture.axes.get_lines())
     assert picture.save(tmp_path / "fit.png").stat().st_size > 1000

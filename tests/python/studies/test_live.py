@@ -11,7 +11,6 @@ import distlab as dl
 from distlab._live.spec import Figure, settings
 from distlab._studies.explore.live import Live
 
-pytest.importorskip("matplotlib", reason="optional: matplotlib is not installed")
 SMALL = {"jobs": 1000, "reps": 3, "y": "latency_mean"}
 
 

@@ -124,7 +124,6 @@ def test_the_report_says_what_is_measured_and_survives_a_pickle() -> None:
 
 
 def test_the_plots_draw_the_estimates() -> None:
-    pytest.importorskip("matplotlib")
     lines = [line for line in grid().plot().axes.lines if len(line.get_xdata()) == 2 and line.get_gid()]
     assert np.allclose([line.get_ydata() for line in lines[:2]], grid().mean_time.value.T)
     assert "Probability" in grid().plot("probability", x="reaches").axes.get_ylabel()

@@ -12,8 +12,6 @@ from distlab._live import catalogue
 from distlab._plots.converge import plot_convergence
 from distlab._studies.explore.live import Live
 
-pytest.importorskip("matplotlib")
-
 EXACT, STATION = "queueing.analytic", "queueing.station"
 QUEUE = {"system": "mmck", "capacity": 4, "threads": 1}
 LOADS = {"arrival_rate": (10, 200), "service_rate": (80, 120)}

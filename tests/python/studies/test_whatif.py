@@ -319,7 +319,6 @@ def example(tmp_path_factory):
 
 
 def test_the_page_needs_no_network(example):
-    pytest.importorskip("matplotlib")
     code, page = example
     links = Links()
     links.feed(page)

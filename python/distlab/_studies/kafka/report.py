@@ -350,7 +350,7 @@ class KafkaWhatIf(Judged):
         ]
 
     def frame(self) -> DataFrame:
-        """``table`` as a pandas DataFrame (needs the sweep extra)."""
+        """``table`` as a pandas DataFrame."""
         return make_frame(self.table(), self.notices)
 
     def head(self) -> str:

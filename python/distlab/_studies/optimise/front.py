@@ -117,7 +117,7 @@ class ParetoFront(HasWarnings):
         return head | state | {"points": self.records(), "nearest": nearest} | limits
 
     def frame(self) -> DataFrame:
-        """``records`` as a pandas DataFrame (needs the sweep extra)."""
+        """``records`` as a pandas DataFrame."""
         records = self.records()
         return make_frame(records, self.warnings, [record["point"] for record in records])
 

@@ -142,7 +142,7 @@ class Optimum(HasWarnings):
         }
 
     def frame(self, *, tried: bool = False) -> DataFrame:
-        """``records`` as a pandas DataFrame (needs the sweep extra).
+        """``records`` as a pandas DataFrame.
 
         With tried=True it has all points of the search instead, whose estimates are rough and biased.
         """
@@ -155,7 +155,7 @@ class Optimum(HasWarnings):
         return make_frame(settings | estimates, self.warnings)
 
     def plot(self, ax: Axes | None = None, *, slide: bool = False) -> Picture | Axes:
-        """Plot the settings in their ranges, and each goal against the cost (needs the notebooks extra).
+        """Plot the settings in their ranges, and each goal against the cost.
 
         On your own axes only the first goal is drawn.
         """

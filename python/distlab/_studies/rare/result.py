@@ -203,7 +203,7 @@ class RareEvent(HasWarnings):
         return array
 
     def frame(self) -> pd.DataFrame:
-        """``array`` as a pandas DataFrame with a row for each point (needs the sweep extra)."""
+        """``array`` as a pandas DataFrame with a row for each point."""
         return make_frame(self.array.reshape(-1), self.warnings, range(len(self._points)))
 
     def plot(
@@ -216,7 +216,7 @@ class RareEvent(HasWarnings):
     ) -> Picture | Any:
         """Draw "mean_time" or "probability" along ``x``, with a line for each value of the other dimensions.
 
-        A single point shows the probability of each level instead. Needs the notebooks extra. Returns a
+        A single point shows the probability of each level instead. Returns a
         Picture, or the axes if ``ax`` is given.
         """
         from distlab._studies.rare import plot

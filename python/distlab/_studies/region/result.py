@@ -224,7 +224,7 @@ class FailureRegion(HasWarnings):
         ]
 
     def frame(self) -> pandas.DataFrame:
-        """The ``records`` as a pandas DataFrame (needs the sweep extra)."""
+        """The ``records`` as a pandas DataFrame."""
         shares = [f"{name}{end}" for name in ("density", "coverage") for end in ("", "_low", "_high")]
         return make_frame(self.records(), self.warnings, columns=["box", "where", *shares])
 
@@ -234,7 +234,7 @@ class FailureRegion(HasWarnings):
         """Plot the passing and failing points and the boxes over two settings, by default the most important.
 
         Without arguments, boxes that together bound more than two settings get a panel each. Returns a
-        Picture, or the axes if ``ax`` is given (needs the notebooks extra).
+        Picture, or the axes if ``ax`` is given.
         """
         from distlab._studies.region import plot as region
 

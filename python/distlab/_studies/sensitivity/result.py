@@ -194,7 +194,7 @@ class Sensitivity(HasWarnings):
         return np.array(rows, DTYPE)
 
     def frame(self) -> pd.DataFrame:
-        """The ranking as a pandas DataFrame, indexed by setting (needs the sweep extra)."""
+        """The ranking as a pandas DataFrame, indexed by setting."""
         return make_frame(self.array, self.warnings).set_index("setting")
 
     @property
@@ -209,7 +209,7 @@ class Sensitivity(HasWarnings):
         )
 
     def plot(self, ax: Axes | None = None, *, slide: bool = False) -> Picture | Any:
-        """Draw the effects as bars, beside those on the failed requests (needs the notebooks extra).
+        """Draw the effects as bars, beside those on the failed requests.
 
         Returns a Picture, or the axes if ``ax`` is given. On given axes the failed requests are left out.
         """

@@ -1,7 +1,6 @@
 """A what-if as one offline page: the answer first, then tables, plots, data, and how to reproduce it.
 
-Pictures are inlined as PNG; there is no script and no address in it. Where matplotlib is missing the page
-says so and has its tables alone.
+Pictures are inlined as PNG; there is no script and no address in it.
 """
 
 from __future__ import annotations
@@ -151,11 +150,8 @@ def _tables(result: WhatIf) -> str:
 def _pictures(result: WhatIf) -> str:
     from distlab._studies.whatif.plot import plot_change, plot_tail, tail_metric
 
-    try:
-        drawn = [plot_change(result)] if result.labels else []
-        drawn += [plot_tail(result)] if tail_metric(result) else []
-    except ImportError as error:
-        return f"<p class=quiet>No pictures: {escape(str(error))}</p>"
+    drawn = [plot_change(result)] if result.labels else []
+    drawn += [plot_tail(result)] if tail_metric(result) else []
     return "<h2>Pictures</h2>" + "".join(map(_picture, drawn)) if drawn else ""
 
 

@@ -33,7 +33,6 @@ def plot_change(result: WhatIf, ax: None = None, *, slide: bool = False) -> Pict
 def plot_change(result: WhatIf, ax: Axes, *, slide: bool = False) -> Axes: ...
 def plot_change(result: WhatIf, ax: Axes | None = None, *, slide: bool = False) -> Picture | Axes:
     """A bar for the relative change of every metric, in per cent, with its interval."""
-    style.require()
     if not result.labels:
         raise ValueError("there is no variant to compare with the base")
     labels, found = result.labels, []
@@ -94,7 +93,6 @@ def plot_tail(result: WhatIf, ax: None = None, *, slide: bool = False) -> Pictur
 def plot_tail(result: WhatIf, ax: Axes, *, slide: bool = False) -> Axes: ...
 def plot_tail(result: WhatIf, ax: Axes | None = None, *, slide: bool = False) -> Picture | Axes:
     """The complementary CDF of the base and of each variant, with the limits of asserts."""
-    style.require()
     name = tail_metric(result)
     if name is None:
         raise ValueError(f"{result.model.name} has no histogram to draw")

@@ -208,7 +208,7 @@ class WhatIf(Judged):
         return rows
 
     def frame(self) -> DataFrame:
-        """``table`` as a pandas DataFrame (needs the sweep extra)."""
+        """``table`` as a pandas DataFrame."""
         return make_frame(self.table(), self.notices)
 
     def head(self) -> str:

@@ -104,7 +104,6 @@ def test_a_snowflake_has_time_worker_and_sequence(layout: dict[str, Any]) -> Non
 
 
 def test_exported_ids_are_plain_text(tmp_path: Path) -> None:
-    pytest.importorskip("pandas", reason="optional: pandas is not installed")
     out = tmp_path / "ids.csv"
     assert main(["export", MODEL, "scheme=uuid7", "ids=3", str(out), "--table", "ids"]) == 0
     with out.open(newline="") as file:

@@ -154,7 +154,6 @@ def test_a_design_that_states_nothing_makes_no_difference() -> None:
 
 
 def test_the_plot_of_several_results_names_what_differs() -> None:
-    pytest.importorskip("matplotlib")
     sweep = sweep_designs({"A": RAFT, "B": f"{RAFT}(read_mode=lease)"}, arrival_rate=[100, 200])
     for picture in (sweep.plot(), dl.plot({name: sweep.sel(model=name) for name in "AB"}, y="latency_p50")):
         labels = [line.get_label() for line in picture.figure.axes[0].lines if line.get_gid() == "series"]

@@ -5,15 +5,14 @@ import pickle
 from collections import Counter
 
 import numpy as np
+import pandas
 import pytest
+from matplotlib.backends import backend_agg as agg
+from matplotlib.figure import Figure
 
 import distlab as dl
 from distlab._markup.markup import BYTES_MAX
 from distlab._plots import warning_marks
-
-pandas = pytest.importorskip("pandas")
-agg = pytest.importorskip("matplotlib.backends.backend_agg")
-Figure = pytest.importorskip("matplotlib.figure").Figure
 
 BED = "lab.testbed"
 SITES = ["virginia", "oregon", "tokyo"]

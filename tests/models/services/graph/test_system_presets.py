@@ -41,7 +41,6 @@ def test_each_has_its_scene_with_those_of_its_components(name):
 
 @pytest.mark.parametrize(("name", "axis", "values", "column"), SWEEPS)
 def test_the_default_plot_shows_the_failure_and_its_remedy(name, axis, values, column):
-    pytest.importorskip("matplotlib")
     same = {"recovered": "goodput", "log.final_lag": "effects_pending", "read_your_writes": "is_linearizable"}
     # Of two failures that change alike, a plot leads with the one that the model lists first.
     column = "success_ratio" if name == "cold_cache" else same.get(column, column)

@@ -296,7 +296,6 @@ def test_any_text_is_a_table_or_one_clear_error() -> None:
 
 
 def test_the_picture_marks_the_arcs_that_move() -> None:
-    pytest.importorskip("matplotlib")
     from distlab._plots import ring
 
     run = dl.run(
