@@ -4,9 +4,9 @@ By default a bar appears only in a notebook or terminal, and only if the first s
 will take more than ten seconds.
 """
 
-import importlib
 import sys
 import time
+from typing import Any
 
 from distlab._base.checks import short, warn
 
@@ -14,6 +14,7 @@ LOOK_AFTER = 1.0
 WORTH_IT = 10.0
 ADVISE_FROM = 30.0  # seconds that remain
 REDRAW_AFTER = 0.25
+NO_OUTPUT = {"text/html": "", "text/plain": ""}
 
 
 class Progress:
@@ -102,42 +103,41 @@ class Progress:
             if spent * left / max(done - self.found, 0.5) < WORTH_IT or not _visible():
                 return
         self._made = True
-        if _in_notebook():
-            self._bar = _NotebookBar(self.total, done)
-            return
-        try:
-            tqdm = importlib.import_module("tqdm.auto")
-        except ImportError:
-            return
-        self._bar = tqdm.tqdm(total=self.total, initial=self.found, unit="run", leave=False)
+        self._bar = _open_bar(self.total, done)
 
 
-class _NotebookBar:
-    """A bar of plain HTML, which needs no widgets and leaves nothing behind."""
+def _open_bar(total: int, done: int) -> Any:
+    import tqdm
 
-    def __init__(self, total, done):
+    class Bar(tqdm.tqdm):
+        monitor_interval = 0  # no thread of its own, which a browser could not start
+
+    return Bar(
+        total=total,
+        initial=done,
+        unit="run",
+        leave=False,
+        miniters=1,
+        mininterval=REDRAW_AFTER,
+        smoothing=0,
+        file=_CellOutput() if _in_notebook() else sys.stderr,
+    )
+
+
+class _CellOutput:
+    """A file whose last line is an output of the cell. A saved notebook would keep tqdm's own widget."""
+
+    encoding = "utf-8"
+
+    def __init__(self) -> None:
         from IPython.display import display
 
-        self.total, self.n, self._first = total, done, done
-        self._start = self._drawn = time.monotonic()
-        self._output = display(self._bundle(), raw=True, display_id=True)
+        self._output = display(NO_OUTPUT, raw=True, display_id=True)
 
-    def _bundle(self):
-        text = f"{self.n} of {self.total} runs"
-        if self.n > self._first:
-            left = (self._drawn - self._start) * (self.total - self.n) / (self.n - self._first)
-            text += f", about {left / 60:.0f} min left" if left > 120 else f", about {left:.0f} s left"
-        bar = f'<progress max="{self.total}" value="{self.n}"></progress>'
-        return {"text/html": f"<label>{bar} {text}</label>", "text/plain": text}
-
-    def update(self, rows):
-        self.n += rows
-        if time.monotonic() - self._drawn >= REDRAW_AFTER:
-            self._drawn = time.monotonic()
-            self._output.update(self._bundle(), raw=True)
-
-    def close(self):
-        self._output.update({"text/html": "", "text/plain": ""}, raw=True)
+    def write(self, text: str) -> None:
+        if text.startswith("\r"):
+            line = text[1:].rstrip()
+            self._output.update({"text/plain": line} if line else NO_OUTPUT, raw=True)
 
 
 def _in_notebook() -> bool:

@@ -3,8 +3,8 @@
 The core calls a function regularly while it runs (``progress=``), so a task can check without a thread of its
 own whether it should stop. A worker in the driver's process checks an object. A worker in another process on
 the same machine checks the file: a row number in it stops the tasks from that row on. If the file is gone, or
-its lock is free because the driver died, all tasks stop. A worker on another machine cannot see the file and
-finishes its task, which is why tasks are short.
+the lock beside it is free because the driver died, all tasks stop. A worker on another machine cannot see the
+file and finishes its task, which is why tasks are short.
 
 A task that finds no file when it begins cannot tell that case from a sweep that has ended. So if a sweep ends
 while tasks may still begin, its file stays until the driver's process exits.
@@ -13,36 +13,18 @@ while tasks may still begin, its file stays until the driver's process exits.
 import atexit
 import contextlib
 import os
-import sys
+import shutil
 import tempfile
 
-if sys.platform == "win32":
-    import msvcrt
+from distlab._base.locks import try_lock
 
-    def _lock(file: int) -> None:
-        """Take the lock or raise OSError. Nobody else can read a locked byte, so it lies after the text."""
-        os.lseek(file, 64, os.SEEK_SET)
-        msvcrt.locking(file, msvcrt.LK_NBLCK, 1)
-
-elif sys.platform == "emscripten":
-
-    def _lock(file: int) -> None:
-        raise OSError("a browser has no file locks")
-
-else:
-    import fcntl
-
-    def _lock(file: int) -> None:
-        """Take the lock or raise OSError."""
-        fcntl.lockf(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
-
+ROW, LOCK = "row", "lock"  # the files in the folder of a sweep
 
 _here: dict[str, "Stop"] = {}  # of this process, for workers that are threads
 
 
 def _remove(name: str) -> None:
-    with contextlib.suppress(OSError):  # Windows keeps a file that a worker has open; that one removes it
-        os.unlink(name)
+    shutil.rmtree(name, ignore_errors=True)  # Windows leaves that to a worker that has a file open
 
 
 class Stopped(Exception):
@@ -58,16 +40,19 @@ class Stop:
         self.open_tasks = 0  # handed to the executor, and not known to have ended
 
     def __enter__(self):
-        self._file, self.name = tempfile.mkstemp(prefix="distlab-stop-")
-        with contextlib.suppress(OSError):  # a file system without locks: then its presence alone counts
-            _lock(self._file)
+        self.name = tempfile.mkdtemp(prefix="distlab-stop-")
+        self._held = contextlib.ExitStack()
+        self._file = os.open(os.path.join(self.name, ROW), os.O_WRONLY | os.O_CREAT, 0o600)
+        self._held.callback(os.close, self._file)
+        # On a file system without locks, the presence of the file alone counts.
+        self._held.enter_context(try_lock(os.path.join(self.name, LOCK)))
         _here[self.name] = self
         return self
 
     def __exit__(self, *exc):
         self.row = 0
         del _here[self.name]
-        os.close(self._file)
+        self._held.close()
         if self.open_tasks:
             atexit.register(_remove, self.name)
         else:
@@ -100,19 +85,16 @@ class StopMonitor:
         if not self._seen:
             return False
         try:
-            file = os.open(self.name, os.O_RDWR)
+            with open(os.path.join(self.name, ROW), "rb") as file:
+                text = file.read()
         except FileNotFoundError:
             return True
         except OSError:  # not ours to read
             return False
-        try:
-            text = os.read(file, 32)
-            if text.endswith(b"\n") and int(text) <= self.row:
-                return True
-            _lock(file)
-        except OSError:
-            return False
-        finally:
-            os.close(file)
-        _remove(self.name)  # we had the lock, so the driver has ended
-        return True
+        if text.endswith(b"\n") and int(text) <= self.row:
+            return True
+        with try_lock(os.path.join(self.name, LOCK)) as has_driver_ended:
+            pass
+        if has_driver_ended:
+            _remove(self.name)
+        return has_driver_ended

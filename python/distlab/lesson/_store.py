@@ -6,22 +6,19 @@ another value names another file. Only what a person committed is stored.
 
 from __future__ import annotations
 
-import contextlib
 import json
 import os
-import time
-from collections.abc import Iterator
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 from distlab._base import files
-from distlab._engine import stop
+from distlab._base.locks import try_lock
 
 if TYPE_CHECKING:
     from distlab._base.aliases import JsonObject
 
 ENTRIES_MAX = 2000
-LOCK_TRIES, LOCK_PAUSE = 1000, 0.01  # s; after that the other notebook is taken to hang
+LOCK_SECONDS = 10  # after that, another notebook that is changing the file is taken to hang
 
 
 def place() -> Path | None:
@@ -65,21 +62,6 @@ def remark(question: JsonObject) -> str:
     return ""
 
 
-@contextlib.contextmanager
-def _turn(path: Path) -> Iterator[None]:
-    """Wait until no other notebook is changing the file. The lock ends with its process."""
-    with open(f"{path}.lock", "ab") as file:
-        for _ in range(LOCK_TRIES):
-            try:
-                stop._lock(file.fileno())
-                break
-            except (BlockingIOError, PermissionError):
-                time.sleep(LOCK_PAUSE)
-            except OSError:  # a file system without locks
-                break
-        yield
-
-
 def _completed(first: JsonObject, later: JsonObject) -> JsonObject:
     """The first guess, with the answer as it was first seen."""
     lacking = [key for key in ("right", "truth") if first.get(key) in ("", None) and key in later]
@@ -112,7 +94,7 @@ def save(entry: JsonObject) -> Path | None:
         return None
     try:
         path.parent.mkdir(parents=True, exist_ok=True)
-        with _turn(path):
+        with try_lock(f"{path}.lock", LOCK_SECONDS):
             _add(entry, path)
     except OSError:
         return None  # a read-only folder must not stop a lesson, and `remark` has told the reader

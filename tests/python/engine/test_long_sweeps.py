@@ -1,6 +1,7 @@
 """Progress, advice and checkpoints of sweeps that only seem long: their clock is a stand-in."""
 
 import sys
+import threading
 import warnings
 from types import SimpleNamespace
 from unittest import mock
@@ -60,7 +61,16 @@ def test_a_notebook_shows_a_bar_after_one_second_of_ten(monkeypatch, progress, s
     monkeypatch.setattr(browser, "in_jupyterlite", lambda: True)
     monkeypatch.setitem(sys.modules, "IPython.display", SimpleNamespace(display=display))
     sweep_slowly(seconds, progress=progress, reps=reps, executor=browser.AtOnce())
-    assert texts == ([f"1 of {reps} runs", ""] if is_shown else [])
+    assert any(f" 1/{reps} [" in text for text in texts) == bool(texts) == is_shown
+    assert not any(texts[-1:]), "a saved notebook would keep the bar"
+
+
+def test_a_terminal_shows_a_bar_and_clears_it(capsys):
+    threads = threading.active_count()
+    sweep_slowly(0, progress=True, executor=browser.AtOnce())
+    *_, last_bar, blanks, end = capsys.readouterr().err.split("\r")
+    assert "/4 [" in last_bar and blanks == " " * len(last_bar) and not end
+    assert threading.active_count() <= threads
 
 
 def test_a_checkpoint_gives_fewer_repetitions_than_it_holds(tmp_path):

@@ -87,7 +87,8 @@ def test_one_coordinate_for_several_parameters():
 
 
 def test_designs_from_any_sampler():
-    pandas = pytest.importorskip("pandas")
+    import pandas
+
     points = [{"arrival_rate": 10.0, "servers": 1}, {"arrival_rate": 150.0, "servers": 2}]
     array = np.array([(10.0, 1), (150.0, 2)], [("arrival_rate", "f8"), ("servers", "i8")])
     names = (["arrival_rate", "servers"], np.array([[10.0, 1], [150.0, 2]]))
@@ -231,11 +232,10 @@ def test_progress():
 
 
 def test_a_bar_appears_only_where_it_is_worth_it(monkeypatch):
-    tqdm = pytest.importorskip("tqdm.auto")
     from distlab._engine import progress as _progress
 
     made = []
-    monkeypatch.setattr(tqdm, "tqdm", lambda **options: made.append(options) or _Bar())
+    monkeypatch.setattr(_progress, "_open_bar", lambda *counts: made.append(counts) or _Bar())
     for visible, spent, done, expected in (
         (True, 2, 1, 1),
         (False, 2, 1, 0),
