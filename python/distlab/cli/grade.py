@@ -9,7 +9,7 @@ from collections import defaultdict
 from pathlib import Path
 
 from distlab._base import browser, files
-from distlab._base.checks import check_seed, need, real, size
+from distlab._base.checks import check_seed, real, size
 from distlab._grading import confinement, grades, limits, page, table
 from distlab.cli import lessons
 from distlab.cli.terminal import EXIT_DONE, EXIT_INTERRUPTED, PROG, Mistake, Parser, _complain, write_rows
@@ -108,7 +108,6 @@ def command(argv: list[str]) -> int:
         real("--seconds", args.seconds, 1, 86_400), size("--memory", args.memory), not args.trust_class
     )
     stem = files.check_path(args.output).removesuffix(".csv").removesuffix(".html")
-    need("cloudpickle", "notebooks")
     folder = Path(args.folder)
     roster = lessons.listed_class(args.class_list)
     for ending, mark in MARKS.items():
