@@ -158,7 +158,7 @@ def _needs_spaces(head: list[str], rows: list[list[str]], column: str | int, wid
 def _ends_with_total(values: np.ndarray) -> bool:
     """Return whether the last value is the sum of the others. Small whole numbers can be that by chance."""
     with np.errstate(over="ignore", invalid="ignore"):
-        nonzero_count, total = np.count_nonzero(values[:-1]), values[:-1].sum()
+        nonzero_count, total = int(np.count_nonzero(values[:-1])), values[:-1].sum()
     can_be_chance = abs(total) < 100 and bool((values == values.round()).all())
     return nonzero_count >= 5 and math.isclose(values[-1], total) and not can_be_chance
 

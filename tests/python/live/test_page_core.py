@@ -372,7 +372,8 @@ def test_every_model_opens_with_its_own_values(page, model):
     page.changed = () => {};
     page.open({model: entry.name, set: {}});
     const defaults = page.setting().set;
-    const texts = [...page.controls].map(([name, control]) => `set ${name} ${control.text}`);
+    const textOf = ({text, field}) => (text === "auto" && field.usual) || text;
+    const texts = [...page.controls].map(([name, control]) => `set ${name} ${textOf(control)}`);
     page.open(page.usual(entry));
     delete page.changed;
     return {defaults, texts, headline: page.setting().set};"""
@@ -452,7 +453,8 @@ def test_a_system_has_the_same_bits_in_an_exported_page(driver, pages, topology)
     driver.get(path.as_uri())
     wait(driver, 'return !!document.getElementById("playground").playground')
     given = {"topology": topology, "faults": "kind=crash, node=c1, at=0.5, lasts=0.3", "jobs": 100}
-    given |= {"read_fraction": 0 if "outbox" in topology else 0.5, "check_history": True, "keys": 20}
+    has_reads = "outbox" not in topology
+    given |= {"read_fraction": 0.5 if has_reads else 0, "check_history": has_reads, "keys": 20}
     names = [c["name"] for c in dl.services.graph.columns if c["part"] != "se" and not c["choices"]]
     lines = [f"set {name} {text}" for name, text in spec.settings(dl.services.graph, given).items()]
     request = "\n".join(["model services.graph", "reps 2", "seed 5", *lines, *(f"get {n}" for n in names)])
@@ -460,7 +462,9 @@ def test_a_system_has_the_same_bits_in_an_exported_page(driver, pages, topology)
     assert "error" not in answer, answer
     sweep = dl.sweep("services.graph", reps=2, seed=5, **given)
     found = [math.nan if value is None else value for value in answer["values"][::4]]
-    np.testing.assert_array_equal(found, [float(sweep.mean(name)) for name in names])
+    unchecked = () if has_reads else ("is_linearizable",)  # a page shows no value for it
+    wanted = [math.nan if name in unchecked else float(sweep.mean(name)) for name in names]
+    np.testing.assert_array_equal(found, wanted)
     assert sweep.mean("acknowledged_writes") > 0
 
 

@@ -59,6 +59,25 @@ def test_a_page_derives_its_lengths_unless_its_link_is_old(page, release, model,
     assert read_last_answer(browser) == sweep.mean(column)
 
 
+@pytest.mark.parametrize(
+    ("model", "given", "stated"),
+    [
+        ("consensus.raft", {"delay": "40ms"}, "election_timeout=0.15"),
+        ("consensus.raft", {"fsync": "0"}, 'storage="async"'),
+        ("transactions.engine", {"system": "postgresql"}, 'isolation="snapshot"'),
+    ],
+)
+def test_the_line_of_python_states_the_defaults_that_a_call_would_move(page, model, given, stated):
+    browser = page(link=playground.link(model, given, view="numbers", reps=2))
+    wait(browser, READY)
+    python, _ = read_lines(browser)
+    assert stated in python
+    with warnings.catch_warnings(action="ignore", category=dl.DistlabWarning):  # the timeout is short
+        sweep = eval(python, {"dl": dl})
+    column = browser.execute_script(f"return {PAGE}.numberColumns()[0].name")
+    assert read_last_answer(browser) == sweep.mean(column)
+
+
 def test_a_length_is_derived_until_the_reader_types_one(page):
     curve = {"view": "curve", "x": "nodes", "xs": "3,5", "y": "terms", "reps": 2}
     browser = page(link=playground.link("consensus.raft", LATE_CRASH, **curve))

@@ -6,7 +6,6 @@ import os
 import random
 import signal
 import threading
-import time
 
 import pytest
 
@@ -120,10 +119,9 @@ def test_ctrl_c_ends_an_endless_loop(where):
             os.kill(worker.pid, 0)
 
 
-@pytest.mark.filterwarnings("ignore:slow uses time.sleep")
 def test_a_long_sweep_on_one_core_says_how_to_use_more(monkeypatch):
     def slow():
-        time.sleep(0.002)
+        threading.Event().wait(0.002)
 
     monkeypatch.setattr(_core, "cores", lambda: 4)
     assert dl.estimate(GRAPH, retry=Bucket, executor="processes", **SMALL).cores == 4

@@ -52,8 +52,14 @@ def postgresql(commit: str, standbys: str) -> Preset:
     """PostgreSQL with these values of synchronous_commit and synchronous_standby_names."""
     waits = commit not in ("off", "local")
     settings = {"synchronous_commit": commit, "synchronous_standby_names": standbys if waits else ""}
-    clients = {"client_delay": "0.5ms", "op_timeout": 2, "retry_timeout": None}
-    return preset("postgresql_standby", settings=settings, followers=2, **clients)
+    return preset(
+        "postgresql_standby",
+        settings=settings,
+        followers=2,
+        client_delay="0.5ms",
+        op_timeout=2,
+        retry_timeout=None,
+    )
 
 
 def fire(at: float) -> str:
