@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import io
 import re
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
@@ -105,6 +104,8 @@ def _matching_columns(pattern: str, titles: Sequence[str]) -> list[int]:
 
 
 class _Table(tables.TableReader):
+    has_summaries = False  # students can be called Max or Min
+
     def _is_spaced(self, head: list[str], rows: list[list[str]]) -> bool:
         return False
 
@@ -119,10 +120,6 @@ class _Table(tables.TableReader):
         return max(
             rows, key=lambda row: (len(_matching_columns(TITLES, row.cells)), -row.line, len(row.cells))
         )
-
-    def rows(self) -> Iterator[header.Row]:
-        """Return all rows. The usual filter for summary rows would drop students called Max or Min."""
-        return map(self._fit_to_header, self._raw_rows())
 
 
 def _students(titles: list[str], rows: Sequence[header.Row]) -> Iterator[tuple[int, Student]]:
@@ -155,8 +152,9 @@ def read(path: Path) -> ClassList:
     if path.suffix.lower() in (".xlsx", ".ods", ".numbers"):  # Blackboard's .xls is text
         raise ValueError(f"{path.name}: expected a CSV file; save the class list as CSV")
     text, _ = files.text_of(path, errors=files.LEGACY, most=CHARACTERS_MAX)
-    table = _Table(io.StringIO(text), path.name, 0, None)
-    rows = list(table.texts())
+    table = _Table(text, path.name, 0, None)
+    table.sift()
+    rows = table.texts()
     by_identity: dict[object, tuple[int, Student]] = {}
     for line, student in _students(table.header.cells, rows):
         where = f"{path.name}: line {line}"

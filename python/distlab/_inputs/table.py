@@ -159,8 +159,8 @@ def table(rows: Any, /, *, label: str | None = None) -> Table:
         from distlab._readers.records import read
 
         found = read(rows, ROWS_MAX)
-        plain = table(found.columns)
-        made = FileTable(plain.columns, plain.count, label)
+        filled = {k: v if all(v) else [c or BLANK for c in v] for k, v in found.columns.items()}
+        made = FileTable(_with_models(filled), len(found.lines) - 1, label)
         made._file = found.name, found.kind, found.lines
         return made
     columns = _columns(rows)
@@ -173,12 +173,15 @@ def table(rows: Any, /, *, label: str | None = None) -> Table:
     for name in columns:
         if not isinstance(name, str):
             raise TypeError(f"the name of a column must be text, not {short(name)}")
-    columns = {k: [_blank(c) for c in v] for k, v in columns.items()}
+    return Table(_with_models({k: [_blank(c) for c in v] for k, v in columns.items()}), count, label)
+
+
+def _with_models(columns: dict[str, list[Any]]) -> dict[str, list[Any]]:
     if "model" in columns:
         from distlab._inputs.model_cells import model_cells
 
         columns["model"] = model_cells(columns)
-    return Table(columns, count, label)
+    return columns
 
 
 def is_fault(value: object) -> bool:

@@ -5,16 +5,18 @@ from __future__ import annotations
 import math
 import re
 import unicodedata
-from array import array
-from collections.abc import Iterable, Sequence
-from typing import Any, NamedTuple
+from collections.abc import Callable, Iterable, Sequence
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 import numpy as np
 
 from distlab._base import units
 from distlab._base.checks import short
-from distlab._readers import durations
+from distlab._readers import durations, frames
 from distlab._readers.decimals import Numbers, is_number
+
+if TYPE_CHECKING:
+    from pandas import Series
 
 BLANK = re.compile(r"[-–—?]*|n/?a|n\.a\.|#n/a|<na>|nan|nat|null|none|undefined|#div/0!", re.IGNORECASE)
 DECIMAL_SAMPLE_ROWS = 1000  # rows of each column that are inspected to find the decimal sign
@@ -160,50 +162,46 @@ def decimal_sign(columns: Iterable[Sequence[Any] | np.ndarray]) -> str | None:
     return next(iter(numbers.proof)) if len(numbers.proof) == 1 else None
 
 
-class CellUnits:
-    """Tracks units written in the cells of a column, as in "12.5ms" and "1.2s", and converts to one unit."""
+def of_column(
+    column: Series, parser: Numbers, unit: Unit | None, refuse: Callable[[int, str], None]
+) -> tuple[np.ndarray, Unit | None]:
+    """Return the numbers of a column whose cells may have units, as "12.5ms" and "1.2s" do, and their unit.
 
-    def __init__(self, numbers: Numbers) -> None:
-        self._numbers = numbers
-        self._places, self._sizes = array("q"), array("d")
-        self._first: tuple[int, Unit] | None = None  # line and unit of the first cell that has a unit
-
-    def add(self, line: int, text: str) -> bool:
-        """If the cell is a number with a unit, add it to the column's numbers.
-
-        Return whether it was added.
-        """
-        number, unit = number_and_unit(text) or ("", None)
-        if unit is None or not unit.si or not self._numbers.add(line, number):
-            return False
-        self._first = self._first or (line, unit)
-        self._check_same_quantity(line, unit, self._first[1])
-        self._places.append(len(self._numbers.values) - 1)
-        self._sizes.append(unit.size)
-        return True
-
-    def convert(self, values: np.ndarray, unit: Unit | None) -> Unit | None:
-        """Convert `values` in place to `unit`, or else to the first cell's unit, and return the unit used."""
-        if self._first is None:
-            return unit
-        line, first = self._first
-        places = np.array(self._places)
-        if unit is None and np.delete(values, places).any():
+    That is `unit`, or else the first in a cell. `refuse(line, text)` is called for a cell without a number,
+    which becomes NaN unless the call raises.
+    """
+    if frames.has_numbers(column):
+        return column.to_numpy(float), unit
+    codes, cells = frames.distinct(column)
+    has_number = np.ones(len(cells), bool)
+    cell_units: dict[int, Unit] = {}
+    for k, (line, text) in enumerate(cells):
+        if parser.add(line, text):
+            continue
+        number, cell_unit = number_and_unit(text) or ("", None)
+        if cell_unit and cell_unit.si and parser.add(line, number):
+            cell_units[k] = cell_unit
+        else:
+            refuse(line, text)
+            has_number[k] = False
+    values = np.full(len(cells), np.nan)
+    values[has_number] = parser.done()
+    has_bare_numbers = unit is None and np.nan_to_num(np.delete(values, list(cell_units))).any()
+    for k, cell_unit in cell_units.items():
+        unit = unit or cell_unit
+        where = f"{parser.name}: line {cells[k][0]}"
+        if has_bare_numbers:
             raise ValueError(
-                f"{self._numbers.name}: line {line}: the cell has the unit {first.text}, but others "
-                f"in column {self._numbers.column} have none; write a unit in all of them, or in none"
+                f"{where}: the cell has the unit {cell_unit.text}, but others in column {parser.column} have "
+                "none; write a unit in all of them, or in none"
             )
-        unit = unit or first
-        self._check_same_quantity(line, first, unit)
-        values[places] *= np.array(self._sizes) / unit.size
-        return unit
-
-    def _check_same_quantity(self, line: int, unit: Unit, wanted: Unit) -> None:
-        if unit.si != wanted.si:
+        if cell_unit.si != unit.si:
             raise ValueError(
-                f"{self._numbers.name}: line {line}: the unit {unit.text} does not fit column "
-                f"{self._numbers.column}, which is in {wanted.text}"
+                f"{where}: the unit {cell_unit.text} does not fit column {parser.column}, which is in "
+                f"{unit.text}"
             )
+        values[k] *= cell_unit.size / unit.size
+    return values[codes], unit
 
 
 class Amounts(NamedTuple):
@@ -230,7 +228,8 @@ def of_cells(
     values = np.full(len(cells), np.nan)
     cell_units = {}
     text_rows = []
-    parser = Numbers(where[0], title, decimal, semicolons)
+    advice = "write it with a decimal point, or without a separator"
+    parser = Numbers(where[0], title, decimal, semicolons, advice)
     for row, cell in enumerate(cells):
         if is_blank(cell):
             continue
@@ -256,6 +255,5 @@ def of_cells(
     try:
         values[text_rows] = parser.done()
     except ValueError as error:
-        text = re.sub("pass decimal=.*", "write it with a decimal point, or without a separator", str(error))
-        raise ValueError(text.replace("line ", f"{where[1]} ")) from None
+        raise ValueError(str(error).replace("line ", f"{where[1]} ")) from None
     return Amounts(values, cell_units)

@@ -13,38 +13,41 @@ A label that could also be a name or a setting, such as "average load" or "max",
 row's numbers match the rows above. "All", pandas' label for totals, does so only in the last row, and only if
 all numbers match. A row that can be either a summary or data is refused.
 
-Rows are processed in blocks. That keeps memory low, and one quick search per block clears most rows.
+Only the rows that the caller suspects are examined: see `tables.TableReader`.
 """
 
 from __future__ import annotations
 
 import math
 import re
-from collections.abc import Callable, Iterable, Iterator
-from itertools import chain, islice
+from collections.abc import Callable, Iterable
+from itertools import chain, compress
 
+import numpy as np
+
+from distlab._base.aliases import Array
 from distlab._base.checks import short
 from distlab._base.doubts import doubt
 from distlab._readers import amounts
 from distlab._readers.header import Row, filled
 
-BLOCK_ROWS = 256  # rows per block; the first block shows which columns have numbers
+BLOCK_ROWS = 256  # the first rows, which show which columns have numbers
 SUMMARIES_MAX = 12  # most summary rows that are recognised at the end of a table
 LABEL_MAX = 30  # characters
 NAMES_MAX = 1000  # most summary-like labels that are remembered as ordinary names
-COMPARED_ROWS_MAX = 10_000  # measurements that are kept in memory to be compared with a summary
+COMPARED_ROWS_MAX = 10_000  # most measurements that are compared with a summary
 SHOWN = 3  # line numbers listed in a warning
 
 TOTAL = r"(?:sub-?)?totaa?l[es]?|sum(?:me|m?a)?|somme|gesamt\w*|ergebnis|итого|合[计計]|aggregated|overall"
 MEAN = r"average|avg|mean|mittelwert|durchschnitt|moyenne|promedio|среднее|平均[值値]?"
 STATISTIC = r"min(?:imum)?|max(?:imum)?|median|std ?dev|stdev"  # also usual names of steps and scenarios
 MARGIN = "All"  # the label of pandas' totals, but also a common value of settings such as acks
-STEMS = (  # substrings for a quick search: every summary label above contains one
+STEMS = (  # for a quick search: every summary label above has a word that begins with one
     "tota", "sum", "somme", "gesamt", "ergebnis", "итого", "合", "aggregated", "overall", "average", "avg",
     "mean", "min", "max", "median", "std", "mittelwert", "durchschnitt", "moyenne", "promedio", "среднее",
-    "平均", "all",
+    "平均", "all", "subtota", "grand_",
 )  # fmt: skip
-STEM = re.compile(rf"(?<![\w/])(?!all\w)(?:sub|grand_)?(?:{'|'.join(STEMS)})")
+STEM = re.compile(rf"(?<![\w/])(?!all\w)(?:{'|'.join(STEMS)})")
 LABEL = re.compile(
     rf"(?<!\S)[*(\[]*(?:grand[ _-])?(?:(?P<total>{TOTAL})|(?P<mean>{MEAN})|(?P<statistic>{STATISTIC}))"
     r"[*)\]:.]*(?!\S)",
@@ -66,10 +69,10 @@ COMMENT, RULE = "a comment", "nothing but dashes"
 
 
 class Sieve:
-    """Filters the rows of one table: yields the data, and records the other rows and why they were skipped.
+    """Finds the rows of one table that are not data, and records why they are skipped.
 
     `titles` are blank if the table has no header. `named_rows` is 0 if the rows are measurements. If rows
-    have names, such as services or keys, it is the maximum number of rows to keep for checking a summary.
+    have names, such as services or keys, it is the maximum number of rows that a summary is checked with.
     """
 
     def __init__(self, name: str, titles: list[str], named_rows: int = 0) -> None:
@@ -79,38 +82,40 @@ class Sieve:
         self.names: set[str] = set()  # labels that are known to be data
         self.unsure: list[tuple[int, str]] = []  # line and label of data that may be a summary
         self._width = filled(titles) or len(titles)
-        self._sample: list[Row] = []
+        self._row: Callable[[int], Row]  # by its position
+        self._is_data = np.zeros(0, bool)
         self._numeric: dict[int, bool] = {}
         # Rows held back because they may be final summaries, each with its label's column.
-        self._held: list[tuple[Row, int]] = []
-        self._above: list[Row] = []  # the data since the latest header
+        self._held: list[tuple[int, int]] = []
+        self._above: list[range] = []  # the data since the latest header
         self._above_max = named_rows or COMPARED_ROWS_MAX
         self._count = 0  # data rows since the latest header
         self._group_start = 0  # how many of them stand above the latest summary
         self._is_first_part = True
 
-    def data(self, rows: Iterable[Row], fitted: Callable[[Row], Row] = lambda row: row) -> Iterator[Row]:
-        """Yield the data rows. `fitted` pads or rejects a row that is not as wide as the header."""
-        rows, width = iter(rows), len(self.titles)
-        first = next((k for k, title in enumerate(self.titles) if title), 0)
-        suspect_first_cells, blanks_max = ("", self.titles[first].strip(RULING)), max(width - 2, 0)
-        while block := list(islice(rows, BLOCK_ROWS)):
-            self._sample = self._sample or block
-            labels = self._possible_labels(block)
-            for row in block:
-                cells = row[1]
-                if (
-                    len(cells) != width
-                    or self._held
-                    or not self._count
-                    or (cells[first] and cells[first].strip(RULING) in suspect_first_cells)
-                    or cells.count("") > blanks_max
-                    or (labels and not labels.isdisjoint(cells))
-                ):
-                    yield from map(fitted, self._classify_row(row, bool(labels)))
-                else:
-                    yield self._accept_row(row)
-        yield from map(fitted, self._resolve_held_rows())
+    def sift(self, size: int, row: Callable[[int], Row], suspects: Iterable[int]) -> Array:
+        """Return a mask of the data in a table of `size` rows. `row` returns the row at a position.
+
+        `suspects` are the rising positions of the rows that may not be data. The rows before the first data
+        and after a possible summary are examined too.
+        """
+        self._is_data, self._row = np.zeros(size, bool), row
+        position = 0
+        for suspect in chain(suspects, [size]):
+            while position < suspect and (self._held or not self._count):
+                self._classify_row(position)
+                position += 1
+            self._accept_rows(position, suspect)
+            if suspect < size:
+                self._classify_row(suspect)
+            position = suspect + 1
+        self._resolve_held_rows()
+        return self._is_data
+
+    def data(self, rows: Iterable[Row]) -> list[Row]:
+        """Return those of the rows that are data."""
+        rows = list(rows)
+        return list(compress(rows, self.sift(len(rows), rows.__getitem__, range(len(rows)))))
 
     def leave(self, line: int, reason: str) -> None:
         """Note that a line is left out."""
@@ -135,30 +140,23 @@ class Sieve:
                 "is a summary, and otherwise give it another name"
             )
 
-    def _possible_labels(self, block: list[Row]) -> set[str]:
-        """Return the cells that may hold a new summary label, by a search much faster than `LABEL`."""
-        cells = list(chain.from_iterable([row for _, row in block]))
-        text = " ".join(cells).lower()
-        stems = [stem for stem in STEMS if stem in text]
-        unseen = set(cells) - self.names if stems else set()
-        candidates = {cell for stem in stems for cell in unseen if stem in cell.lower()}
-        return {cell for cell in candidates if STEM.search(cell.lower())}
+    def _accept_rows(self, start: int, stop: int) -> None:
+        if start < stop and self._count < self._above_max:
+            self._above.append(range(start, stop)[: self._above_max - self._count])
+        self._count += stop - start
+        self._is_data[start:stop] = True
 
-    def _accept_row(self, row: Row) -> Row:
-        self._count += 1
-        if self._count <= self._above_max:
-            self._above.append(row)
-        return row
-
-    def _classify_row(self, row: Row, has_labels: bool) -> Iterator[Row]:
-        """Classify a row that may not be data, and yield all rows that are now known to be data."""
-        line, cells = row[0], [cell.strip().lstrip("\ufeff") for cell in row[1]]
+    def _classify_row(self, position: int) -> None:
+        """Skip a row, accept it as data, or hold it back until the rows below show what it is."""
+        line, written = self._row(position)
+        cells = [cell.strip().lstrip("\ufeff") for cell in written]
+        has_labels = any(STEM.search(cell.lower()) for cell in cells if cell not in self.names)
         is_short = len(cells) < self._width
         if not any(cells[len(self.titles) :]):
             cells = padded(cells, len(self.titles))
         place = self._find_label_column(cells) if has_labels else None
         if cells == self.titles:
-            yield from self._resolve_held_rows()
+            self._resolve_held_rows()
             self.leave(line, HEADER)
             self._is_first_part = self._is_first_part and not self._count
             self._above, self._count, self._group_start = [], 0, 0
@@ -172,27 +170,27 @@ class Sieve:
         elif self._is_remark(cells, is_short):
             self.leave(line, REMARK)
         elif place is not None and self._count and len(self._held) < SUMMARIES_MAX:
-            if MARGIN in (
-                cells[place],
-                *(held[label_column].strip() for (_, held), label_column in self._held),
-            ):
-                yield from self._release_held_rows()
-            self._held.append((row, place))
+            if MARGIN in (cells[place], *self._list_held_labels()):
+                self._release_held_rows()
+            self._held.append((position, place))
         else:
-            yield from self._release_held_rows()
-            if place is not None and self._leave_inner_summary(row, place):
+            self._release_held_rows()
+            if place is not None and self._leave_inner_summary((line, written), place):
                 return
             if has_labels:
                 self._remember_names(cells)
-            yield self._accept_row(row)
+            self._accept_rows(position, position + 1)
 
-    def _release_held_rows(self) -> Iterator[Row]:
-        """Yield the held-back labelled rows as data, once they are known not to end the table."""
+    def _list_held_labels(self) -> list[str]:
+        return [self._row(position)[1][place].strip() for position, place in self._held]
+
+    def _release_held_rows(self) -> None:
+        """Accept the held-back labelled rows as data, once they are known not to end the table."""
         held, self._held = self._held, []
-        for row, place in held:
-            if not self._leave_inner_summary(row, place):
-                self._remember_names(row[1])
-                yield self._accept_row(row)
+        for position, place in held:
+            if not self._leave_inner_summary(self._row(position), place):
+                self._remember_names(self._row(position)[1])
+                self._accept_rows(position, position + 1)
 
     def _leave_inner_summary(self, row: Row, place: int) -> bool:
         """Skip a labelled row in mid-table if it sums up those since the last such row. Return whether so."""
@@ -225,7 +223,7 @@ class Sieve:
         if place >= len(self.titles) or (self.named_rows and self.titles[place].casefold() in ID_COLUMNS):
             return False
         if place not in self._numeric:
-            cells = [row[place].strip() for _, row in self._sample if place < len(row)]
+            cells = self._cells_of(range(min(len(self._is_data), BLOCK_ROWS)), place)
             values = sum(map(_is_value, cells))
             others = sum(
                 cell == self.titles[place] or amounts.is_blank(cell) or amounts.is_unit(cell)
@@ -295,8 +293,11 @@ class Sieve:
             )
         return not self.named_rows or self._is_leading_cell(cells, place)
 
+    def _cells_of(self, positions: Iterable[int], place: int) -> list[str]:
+        return [row[place].strip() for _, row in map(self._row, positions) if place < len(row)]
+
     def _cells_above(self, place: int) -> list[str]:
-        return [row[place].strip() for _, row in self._above if place < len(row)]
+        return self._cells_of(chain(*self._above), place)
 
     def _has_extremes(self, cells: list[str], place: int) -> bool:
         """Return whether the label is "Min" or "Max", and each number is that extreme of its column.
@@ -330,15 +331,17 @@ class Sieve:
         """
         if _is_heading(label) or label == "total" or self._count > self._above_max:
             return True
-        return all(filled(cells) < filled(row) for _, row in self._above) or self._any_adds_up(cells)
+        above = map(self._row, chain(*self._above))
+        return all(filled(cells) < filled(row) for _, row in above) or self._any_adds_up(cells)
 
-    def _resolve_held_rows(self) -> Iterator[Row]:
-        """At the end of a table, skip the held rows that are summaries and yield the others as data."""
+    def _resolve_held_rows(self) -> None:
+        """At the end of a table, skip the held rows that are summaries and accept the others as data."""
+        labels = self._list_held_labels()
         held, self._held = self._held, []
-        labels = [cells[place].strip() for (_, cells), place in held]
         is_series = len(set(labels)) < len(held) and 2 * len(held) >= self._count
         below_summary = False
-        for ((line, cells), place), label in zip(held, labels, strict=True):
+        for (position, place), label in zip(held, labels, strict=True):
+            line, cells = self._row(position)
             kind = _label_kind(label)
             if is_series or label in self.names:
                 is_summary = False
@@ -358,7 +361,7 @@ class Sieve:
             if not is_usual_name and (is_lone_word or _is_heading(label) or self._any_adds_up(cells)):
                 self.unsure.append((line, label))
             self._remember_names(cells)
-            yield self._accept_row((line, cells))
+            self._accept_rows(position, position + 1)
 
     def _adds_up(self, cells: list[str], place: int, kind: str | None, start: int = 0) -> bool:
         """Return whether the row's numbers summarise the rows above, from number `start` on.

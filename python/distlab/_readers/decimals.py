@@ -2,7 +2,7 @@
 
 A comma in a number is either a decimal comma ("5,25") or a thousands separator ("1,250.5"). The first
 unambiguous cell decides which for the whole column. If there is none, "1,250" raises an error that suggests
-the argument `decimal`.
+the argument `decimal`, or another remedy.
 """
 
 from __future__ import annotations
@@ -22,16 +22,19 @@ GROUPED = {  # decimal sign -> pattern of the numbers that are valid only with t
     ",": re.compile(r"[+-]?\d{1,3}(\.\d{3})+,\d*|[+-]?\d{1,3}(\.\d{3}){2,}|[+-]?\d*,\d+([eE][+-]?\d+)?"),
 }
 NUMBER = re.compile(r"\s*([+-]?\d+(?:\.\d*)?(?:[eE][+-]?\d+)?)(?![\w:/-])")
+RESPELL = "write it without a thousands separator, or with another number of decimals"
 
 
 class Numbers:
     """Collects the numbers of one column, and infers the decimal sign from its cells."""
 
-    def __init__(self, name: str, column: str | int, decimal: str | None, semicolons: bool) -> None:
+    def __init__(
+        self, name: str, column: str | int, decimal: str | None, semicolons: bool, advice: str = RESPELL
+    ) -> None:
         if decimal not in (None, ".", ","):
             raise ValueError(f'decimal must be ".", "," or None, not {short(decimal)}')
         self.name, self.column, self.decimal, self.semicolons = name, column, decimal, semicolons
-        self.values, self.blanks = array("d"), 0
+        self.values, self.advice = array("d"), advice
         # Decimal sign -> line and text of the first cell that implies it.
         self.proof: dict[str, tuple[int, str]] = {}
         # By sign, the positions of ambiguous values such as "1.250" and "1,250".
@@ -85,7 +88,7 @@ class Numbers:
                 line, text = self.first[ambiguous_sign]
                 raise ValueError(
                     f"{self.name}: line {line}: {text!r} can be {float(text.replace(',', '.')):g} or "
-                    f'{re.sub("[.,]", "", text)}: pass decimal="," or decimal="."'
+                    f'{re.sub("[.,]", "", text)}: {self.advice}'
                 )
         thousands = self.unsure["." if decimal == "," else ","]
         if len(thousands):

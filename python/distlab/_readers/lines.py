@@ -6,7 +6,7 @@ A comment is replaced by an empty line, so that errors still give the right line
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from itertools import islice
 
 from distlab._readers.decimals import is_number
@@ -15,6 +15,11 @@ from distlab._readers.header import LINES
 COMMENT = re.compile(r"\s*\"?#(?![,;\t|\"])")  # "#" before a separator is the name of a column
 WORD = re.compile(r'"[^"]*"|\S+')
 SPLITS = (r",", r";", r"\t", r"\|", r"\s+")
+
+
+def lines_of(text: str) -> Iterator[str]:
+    """Yield the lines of a text one by one, with their line ends."""
+    return (match[0] for match in re.finditer(r".*\n|.+", text))
 
 
 def first_lines(lines: Iterator[str]) -> list[str]:
@@ -68,9 +73,9 @@ def spaced_rows(head: list[str]) -> list[list[str]]:
     return [] if any(re.search(r";|(?<!\d),|,(?!\d)", cell) for cell in unquoted) else rows[top:]
 
 
-def with_tabs(lines: Iterable[str]) -> Iterator[str]:
-    """The lines with a tab between their words."""
-    return ("\t".join(WORD.findall(line)) + "\n" for line in lines)
+def with_tabs(text: str) -> str:
+    """The text with a tab between the words of each line."""
+    return "\n".join(["\t".join(WORD.findall(line)) for line in text.split("\n")])
 
 
 def without_titles(head: list[str], first: list[str]) -> list[str]:

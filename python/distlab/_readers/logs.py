@@ -1,4 +1,4 @@
-"""Recognise the format of a log, and read its lines as rows of named fields.
+"""Recognise the format of a log, and read its lines as a table of named fields (see `frames`).
 
 The formats are JSON lines, the W3C extended format (CloudFront, IIS), the access logs of Apache and NGINX,
 tables, and lines parsed by a regular expression. A Log records which lines it skips.
@@ -6,23 +6,27 @@ tables, and lines parsed by a regular expression. A Log records which lines it s
 
 from __future__ import annotations
 
+import io
 import json
 import os
 import re
 from collections import Counter
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from itertools import chain, islice, repeat
-from typing import Any
+from typing import TYPE_CHECKING, Any, TextIO
 
 from distlab._base.checks import plural, short, suggestion
 from distlab._base.doubts import doubt
 from distlab._base.files import COLOURS, open_text
-from distlab._readers import header, tables
+from distlab._readers import frames, header, tables
 from distlab._readers.amounts import Unit
-from distlab._readers.data_rows import REMARK, SHOWN, Sieve, left_out_text
-from distlab._readers.header import Row
-from distlab._readers.lines import with_tabs
+from distlab._readers.data_rows import REMARK, SHOWN, left_out_text
+from distlab._readers.header import Header, Row
+from distlab._readers.lines import lines_of, with_tabs
+
+if TYPE_CHECKING:
+    from pandas import DataFrame
 
 HEAD_LINES = 1000  # lines in which format and fields are recognised
 ROWS_COMPARED = 10_000  # rows kept to test whether a last row named "Total" is their sum
@@ -30,7 +34,8 @@ JSON_DEPTH_MAX = 4
 FIELDS_MAX = 500  # fields taken from JSON records
 UNIT = re.compile(r"[\s_(\[]+(ns|us|ms|s|bytes)[)\]]?$")  # a unit at the end of a field's name
 MISSING = {"None", "nan", "<NA>", "NaT"}  # as Python, NumPy and pandas print an empty cell
-CONTROL = re.compile(r"[\0-\x08\x0e-\x1a\x1c-\x1e]")
+CONTROLS = "".join(map(chr, (*range(0x09), *range(0x0E, 0x1B), *range(0x1C, 0x1F))))  # no text has these
+CONTROL = re.compile(f"[{CONTROLS}]")
 COMMENT = re.compile(r"#(?:[\s#]|$|[A-Z][\w-]*: )")  # does not match "#fff", which may be a key
 ACCESS_START = re.compile(r'\[\d\d/\w{3}/\d{4}:[^\]]{8,30}\] "')
 ACCESS = re.compile(  # the common and the combined format
@@ -51,10 +56,11 @@ Column = str | int | None
 
 
 class Log:
-    """A log file being read. Call one of the `as_...` methods to parse it into `names` and `rows`."""
+    """A log file being read. Call one of the `as_...` methods to get `names` and `sample`, then `read`."""
 
-    def __init__(self, stream: Iterable[str], name: str) -> None:
+    def __init__(self, name: str, stream: TextIO | None = None) -> None:
         self.name, self.kind = name, "log"
+        self._stream = stream = stream or io.StringIO()
         self.left: dict[str, tuple[int, list[int]]] = {}  # skipped lines: reason -> count, first lines
         self.harmless: set[str] = set()  # reasons for skipping that cannot lose a request
         self.comments = 0
@@ -79,7 +85,7 @@ class Log:
         self.names: list[str] = []
         self.units: dict[int, Unit] = {}  # from a row of units, by position
         self.named = True  # False: the names are the numbers of the columns
-        self.rows: Iterator[Row] = iter(())
+        self._frame: Callable[[Collection[int], Collection[int]], DataFrame]  # of texts, of numbers
         self.sample: list[list[str]] = []  # the first rows
         # Indexes of the columns needed; after the sample, other columns may be left blank.
         self.used: set[int] | None = None
@@ -133,10 +139,11 @@ class Log:
         return f"{self.name}: " + "; ".join(filter(None, parts))
 
     def as_rows(self, kind: str, names: Iterable[str], rows: Iterator[Row]) -> None:
-        """Set `kind`, `names`, `rows` and `sample` from rows that have one cell for each name."""
+        """Set `kind`, `names` and `sample` from rows that have one cell for each name."""
         first = list(islice(rows, HEAD_LINES))
         self.kind, self.names = kind, list(names)
-        self.rows, self.sample = chain(first, rows), [cells for _, cells in first]
+        self.sample = [cells for _, cells in first]
+        self._frame = lambda texts, numbers: frames.of_rows(chain(first, rows), {*texts, *numbers})
 
     def as_known(self, access: bool) -> bool:
         """Parse the log if its format is recognised, and return whether it is.
@@ -236,34 +243,48 @@ class Log:
         head, numbered = self.data[top : header.LINES], isinstance(column, int)
         first = next((line for line in head if header.is_table([line])), "")
         delimiter = header.commonest_separator(first) if numbered else None
-        lines: Iterable[str] = self._without_comments()
+        text = self._without_comments()
         if header.is_spaced(head) or (numbered and column != 0 and not first):
-            lines, delimiter = with_tabs(lines), "\t"
-        table = tables.TableReader(lines, self.name, column, delimiter)
+            text, delimiter = with_tabs(text), "\t"
+        table = tables.TableReader(text, self.name, column, delimiter)
         titles, table.ragged = table.header.cells, ragged
         self.named = named(titles)
         table.header = table.header._replace(named=self.named)
-        table.named_rows = ROWS_COMPARED
         names = titles if self.named else [f"column {k}" for k in range(len(titles))]
-        self._as_sifted("table" if self.named else "table without a header", names, table.sieve, table.rows())
+        self._as_sifted("table" if self.named else "table without a header", names, table)
 
     def as_column(self, title: str, top: int) -> None:
         """Parse the log as a single column whose title is in `data[top]`."""
-        sieve = Sieve(self.name, [title], ROWS_COMPARED)
-        rows = ((line, [text.strip('"')]) for line, text in islice(self.texts(), top + 1, None))
-        self._as_sifted("table", [title], sieve, sieve.data(rows))
+        lines = [k for k, text in enumerate(self.head, 1) if text.strip() and not self.is_comment(k, text)]
+        text = self._without_comments().replace('"', "")
+        table = tables.TableReader(text, self.name, 0, frames.NO_SEPARATOR)
+        table.header = Header(frames.NO_SEPARATOR, lines[top], [title])
+        self._as_sifted("table", [title], table)
 
-    def _as_sifted(self, kind: str, names: list[str], sieve: Sieve, data: Iterator[Row]) -> None:
-        def rows() -> Iterator[Row]:
-            for line, cells in data:
-                yield line, [cell.strip() for cell in cells]
-            for reason, lines in sieve.left_out.items():
-                for line in lines:
-                    self.leave(line, f"with {reason}", harmless=reason != REMARK)
-            sieve.refuse_unsure()
+    def as_keys(self, verbatim: bool, titled: bool = False) -> None:
+        """Parse the log as one key a line. Unless `verbatim`, it can have comments, and must be text."""
+        text = self._read_text()
+        keys = frames.read_lines(text)
+        is_key = (keys != "").to_numpy(copy=True)
+        if not verbatim:
+            self._refuse_binary_data(text)
+            for line, _ in self._find_comments(text):
+                self.leave(line, "with a comment")
+                is_key[line - 1] = False
+        frame = keys[is_key].iloc[int(titled) :].to_frame(0)
+        self.kind, self.names = "one key a line", ["key"]
+        self.sample = frame.head(HEAD_LINES).to_numpy().tolist()
+        self._frame = lambda texts, numbers: frame
 
-        self.as_rows(kind, names, rows())
-        self.units = sieve.units
+    def _as_sifted(self, kind: str, names: list[str], table: tables.TableReader) -> None:
+        table.named_rows = ROWS_COMPARED
+        table.sift()
+        for reason, lines in table.sieve.left_out.items():
+            for line in lines:
+                self.leave(line, f"with {reason}", harmless=reason != REMARK)
+        table.sieve.refuse_unsure()
+        self.kind, self.names, self.units = kind, names, table.sieve.units
+        self.sample, self._frame = table.first_rows(HEAD_LINES), table.frame
 
     def unit(self, place: int, si: str, role: str) -> Unit | None:
         """Return the unit that the table's row of units gives a field, or None.
@@ -306,37 +327,56 @@ class Log:
         """Return the first few non-blank cells of a field."""
         return list(islice((row[place] for row in self.sample if row[place] not in ("", "-")), header.LINES))
 
-    def selected(self, where: Mapping[str | int, object] | None, used: Iterable[int | None]) -> Iterator[Row]:
-        """Yield the rows that match `where`. Only cells at the `used` positions are sure to be filled in."""
+    def read(
+        self, where: Mapping[Any, object] | None, texts: Iterable[int | None], numbers: Iterable[int | None]
+    ) -> DataFrame:
+        """Return these fields of the rows that match `where`. Those in `numbers` may have numbers."""
         conditions = [(self.place(column), tables.texts_of(value)) for column, value in (where or {}).items()]
-        self.used = {k for k in used if k is not None} | {index for index, _ in conditions}
-        if not conditions:
-            yield from self.rows
-            return
-        any_matched = False
-        for line, cells in self.rows:
-            if all(cells[index] in texts for index, texts in conditions):
-                any_matched = True
-                yield line, cells
-        if not any_matched and self.sample:
+        text_places = {k for k in texts if k is not None} | {index for index, _ in conditions}
+        self.used = text_places | {k for k in numbers if k is not None}
+        frame = self._frame(text_places, self.used - text_places)
+        for index, wanted in conditions:
+            frame = frame[frame[index].isin(wanted)]
+        if conditions and frame.empty:
             examples = (
                 f"{self.names[index]} is {', '.join(sorted(set(map(short, self.values(index))))[:8])}"
                 for index, _ in conditions
             )
             raise ValueError(f"{self.name}: no row has {dict(where or {})}: {'; '.join(examples)}")
+        return frame
 
     def _is_used(self, place: int) -> bool:
         return self.used is None or place in self.used
 
-    def _without_comments(self) -> Iterator[str]:
-        quoted = False  # whether the line is inside a quoted cell that spans several lines
-        for line, text in enumerate(self.lines, 1):
-            if text[:1] == "#" and not quoted and self.is_comment(line, text):
+    def _read_text(self) -> str:
+        rest = "".join(frames.read_blocks(self._stream, self.name))
+        return "".join([*self.head, COLOURS.sub("", rest) if "\x1b" in rest else rest])
+
+    def _refuse_binary_data(self, text: str) -> None:
+        if any(character in text for character in CONTROLS):
+            lines = enumerate(lines_of(text), 1)
+            line, key = next((line, key) for line, key in lines if CONTROL.search(key))
+            raise ValueError(f"{self.name}: line {line}: expected a key, got binary data: {short(key)}")
+
+    def _find_comments(self, text: str) -> Iterator[tuple[int, re.Match[str]]]:
+        """Yield the number and the match of each line that is a comment."""
+        line, position = 1, 0
+        for match in re.finditer(r"#(?<![^\n]#).*", text) if "#" in text else ():
+            line += text.count("\n", position, match.start())
+            position = match.start()
+            if self.is_comment(line, match[0]):
+                yield line, match
+
+    def _without_comments(self) -> str:
+        """Return the text with empty lines for its comments. A line within a quoted cell is no comment."""
+        text = self._read_text()
+        parts, start = [], 0
+        for _, match in self._find_comments(text):
+            if text.count('"', start, match.start()) % 2 == 0:
                 self.comments += 1
-                yield "\n"
-            else:
-                quoted ^= text.count('"') % 2 == 1
-                yield text
+                parts.append(text[start : match.start()])
+                start = match.end()
+        return "".join([*parts, text[start:]])
 
     def _w3c_rows(self, names: list[str], allow_extra: bool = False) -> Iterator[Row]:
         """Yield the rows of a W3C log, whose "#Fields:" line may change each time the server starts.
@@ -385,7 +425,7 @@ class Log:
 def open_log(source: object, default: str, errors: str) -> Iterator[Log]:
     """Open a path, text, bytes or open file as a Log. `default` names a source that has no file name."""
     with open_text(source, errors) as (stream, path):
-        yield Log(stream, os.path.basename(path) or default)
+        yield Log(os.path.basename(path) or default, stream)
 
 
 def _normalise_name(name: str) -> str:

@@ -26,7 +26,7 @@ from distlab._readers import amounts, header
 from distlab._readers.amounts import Unit
 from distlab._readers.decimals import Numbers, is_number
 from distlab._readers.header import EmptyError, Header, Row, filled, trimmed_width
-from distlab._readers.tables import TableReader
+from distlab._readers.tables import TableReader, Typed
 
 CHARACTERS_MAX = 2**24
 ROWS_MAX = 2048
@@ -44,16 +44,10 @@ class Matrix(NamedTuple):
     columns: list[str] | None
 
 
-class _Typed(csv.excel):
-    """The CSV dialect that allows a space after a comma, even before a quoted cell."""
-
-    skipinitialspace = True
-
-
 class _Reader(TableReader):
     """A TableReader for a matrix, whose header may be blank in its corner or lack that cell."""
 
-    dialect = _Typed
+    dialect = Typed
     named_rows = ROWS_MAX
 
     def _is_spaced(self, head: list[str], rows: list[list[str]]) -> bool:
@@ -100,8 +94,9 @@ def _read_table(text: str, name: str, unit_seconds: float) -> Matrix:
     separator = max(header.SEPARATORS, key=lambda candidate: _count_all_amounts(head, candidate))
     if not _count_all_amounts(head, separator):
         lines, separator = [re.sub(r'("[^"]*")|[ \t]+', _tab, line.strip()) + "\n" for line in lines], "\t"
-    table = _Reader(lines, name, 0, separator)
-    rows = list(table.texts())
+    table = _Reader("".join(lines), name, 0, separator)
+    table.sift()
+    rows = table.texts()
     table.sieve.report()
     if not 1 <= len(rows) <= ROWS_MAX:
         raise ValueError(f"{name}: expected a matrix of 1 to {ROWS_MAX} rows, not {len(rows)}")
@@ -180,11 +175,7 @@ def _read_times(
                 continue
             unit = unit or column_unit
             factors[i, j] = unit.size / unit_seconds if unit else 1
-    try:
-        factors[~np.isnan(factors)] *= parser.done()
-    except ValueError as error:
-        advice = "write it without a thousands separator, or with another number of decimals"
-        raise ValueError(re.sub(r"pass decimal=.*", advice, str(error))) from None
+    factors[~np.isnan(factors)] *= parser.done()
     return factors, errors
 
 
@@ -195,7 +186,7 @@ def _tab(match: re.Match[str]) -> str:
 
 def _split(lines: list[str], separator: str) -> list[Row]:
     """Return the rows that are not empty, with stripped cells."""
-    rows = enumerate((next(csv.reader([line], _Typed, delimiter=separator), []) for line in lines), 1)
+    rows = enumerate((next(csv.reader([line], Typed, delimiter=separator), []) for line in lines), 1)
     return [(line, [cell.strip() for cell in row]) for line, row in rows if filled(row)]
 
 

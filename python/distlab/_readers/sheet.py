@@ -23,7 +23,7 @@ from distlab._readers import amounts, header, tables
 from distlab._readers.data_rows import Sieve
 from distlab._readers.decimals import is_number
 from distlab._readers.header import EmptyError, filled
-from distlab._readers.lines import first_lines, spaced_rows
+from distlab._readers.lines import first_lines, lines_of, spaced_rows
 
 CHARACTERS_MAX = 2**26
 ACCEPTED_SOURCES = (
@@ -149,15 +149,12 @@ def _sheet_from_json(text: str, name: str) -> Sheet:
 
 
 def _sheet_from_text(text: str, name: str, known: Callable[[str], bool]) -> Sheet:
-    table = tables.TableReader(
-        io.StringIO(text), name, _find_header_title(text, name, known), None, wide=True
-    )
-    rows = list(table.texts())
+    table = tables.TableReader(text, name, _find_header_title(text, name, known), None, wide=True)
+    table.sift()
+    lines, columns = table.columns()
     titles = _titles_with_units(list(map(unescaped, table.header.cells)), table.sieve)
-    sheet = Sheet(name, titles, [], [line for line, _ in rows], table.kind, table.sieve.left_out)
-    sheet.columns = [[row[k] for _, row in rows] for k in range(len(titles))]
     table.sieve.refuse_unsure()
-    return sheet
+    return Sheet(name, titles, [*columns], lines, table.kind, table.sieve.left_out)
 
 
 def _drop_non_data_rows(sheet: Sheet) -> Sheet:
@@ -186,7 +183,7 @@ def _titles_with_units(titles: list[str], sieve: Sieve) -> list[str]:
 
 def _find_header_title(text: str, name: str, known: Callable[[str], bool]) -> str:
     """Return one title from the row with the most `known` titles, by which the reader can find the header."""
-    head = first_lines(iter(io.StringIO(text)))
+    head = first_lines(lines_of(text))
     rows = []
     for separator in header.SEPARATORS:
         wide = [row for _, row in header.rows_of(head, separator) if filled(row) > 1]

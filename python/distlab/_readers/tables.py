@@ -1,7 +1,8 @@
 """The reader of tables that people, spreadsheets and load generators save as text.
 
-`header` finds the separator and the header, and `data_rows` separates data from totals, units and remarks. A
-row with the wrong number of cells raises an error, because its cells could end up in the wrong columns.
+`header` finds the separator and the header, `data_rows` separates data from totals, units and remarks, and
+`frames` has pandas read the data. A row with the wrong number of cells raises an error, because its cells
+could end up in the wrong columns.
 
 `TableReader` is used by `numbers` (one column of a file of any length) and by the modules `sheet` (a whole
 table of measurements), `records` (a table given as a parameter) and `logs` (requests).
@@ -12,24 +13,36 @@ from __future__ import annotations
 import csv
 import math
 import os
-from collections.abc import Iterable, Iterator, Mapping
-from functools import cached_property
-from itertools import chain
-from typing import NamedTuple
+import re
+from collections.abc import Collection, Mapping
+from contextlib import suppress
+from functools import cached_property, lru_cache
+from itertools import islice
+from typing import TYPE_CHECKING, NamedTuple, TextIO
 
 import numpy as np
 
 from distlab._base.checks import short
 from distlab._base.files import LEGACY, open_text
-from distlab._base.spreadsheets import unescaped
-from distlab._readers import data_rows, header
-from distlab._readers.amounts import CellUnits, Unit
+from distlab._base.spreadsheets import escaped, unescaped
+from distlab._readers import amounts, data_rows, frames, header
+from distlab._readers.amounts import Unit
 from distlab._readers.data_rows import Sieve
 from distlab._readers.decimals import Numbers, is_number
 from distlab._readers.header import EmptyError, Header, Row, filled
-from distlab._readers.lines import COMMENT, first_lines, spaced_rows, with_tabs, without_titles
+from distlab._readers.lines import COMMENT, first_lines, lines_of, spaced_rows, with_tabs, without_titles
 
-FIELD_MAX = 2**26  # characters of one cell: load generators write whole replies into one
+if TYPE_CHECKING:
+    from pandas import DataFrame, Series
+
+OTHER_LINES = 1000  # titles, comments and totals that do not count towards a limit of rows
+VALUES_SHOWN = 8  # of a column in which `where` finds nothing
+
+
+class Typed(csv.excel):
+    """The CSV dialect that allows a space after a comma, even before a quoted cell."""
+
+    skipinitialspace = True
 
 
 class NumberColumn(NamedTuple):
@@ -63,40 +76,54 @@ def numbers(
     """
     with open_text(source, LEGACY) as (stream, path):
         name = os.path.basename(path) or "text"
-        table = TableReader(stream, name, column, delimiter, wide=wide)
-        parser = Numbers(name, column, decimal, delimiter is None and table.delimiter == ";")
-        with_units, skipped, last_line = CellUnits(parser), 0, 0
-        for line, text in table.cells(where):
-            if parser.add(line, text) or with_units.add(line, text):
-                last_line = line
-                if positive and parser.values[-1] <= 0:
-                    raise ValueError(f"{name}: line {line}: {text} must be above 0 (column {column})")
-                if len(parser.values) > most:
-                    raise ValueError(f"{name}: the file has more than samples_max = {most} rows")
-            elif not (text or positive):
-                skipped += 1
-            elif not text:
-                raise ValueError(f"{name}: line {line}: column {column} is blank; fill it or remove the row")
-            else:
-                raise ValueError(
-                    f"{name}: line {line}: {short(text)} is not a finite number (column {column})"
-                )
-    if not parser.values:
+        lines_max = math.inf if where else 2 * most + OTHER_LINES  # each row may be followed by an empty line
+        too_long = ValueError(f"{name}: the file has more than samples_max = {most} rows")
+        table = TableReader(_read_text(stream, name, lines_max, too_long), name, column, delimiter, wide=wide)
+    semicolons = delimiter is None and table.delimiter == ";"
+    parser = Numbers(name, column, decimal, semicolons, 'pass decimal="," or decimal="."')
+    cells = table.select(where, decimal or (None if semicolons else "."))
+
+    def refuse(line: int, text: str) -> None:
+        if text:
+            raise ValueError(f"{name}: line {line}: {short(text)} is not a finite number (column {column})")
+        if positive:
+            raise ValueError(f"{name}: line {line}: column {column} is blank; fill it or remove the row")
+
+    values, unit = amounts.of_column(cells, parser, table.unit, refuse)
+    if positive and (values <= 0).any():
+        row = int(np.argmax(values <= 0))
+        text = f"{values[row]:g}" if frames.has_numbers(cells) else cells.iloc[row]
+        raise ValueError(f"{name}: line {cells.index[row]}: {text} must be above 0 (column {column})")
+    has_number = ~np.isnan(values)
+    values, skipped = values[has_number], int(np.count_nonzero(~has_number))
+    if values.size > most:
+        raise too_long
+    if not values.size:
         raise EmptyError(f"{name}: column {column} is empty")
-    values = parser.done()
-    unit = with_units.convert(values, table.unit)
     if not wide and _ends_with_total(values):
-        table.sieve.leave(last_line, data_rows.SUMMARY)
+        table.sieve.leave(int(cells.index[has_number][-1]), data_rows.SUMMARY)
         values = values[:-1]
     title = table.header.cells[table.header.place(column, name)] if table.header.named else ""
     return NumberColumn(values, name, skipped, unit, table.sieve, title.strip())
 
 
+def _read_text(stream: TextIO, name: str, lines_max: float, too_long: ValueError) -> str:
+    blocks, line_count = [], 0
+    for block in frames.read_blocks(stream, name):
+        blocks.append(block)
+        line_count += block.count("\n")
+        if line_count > lines_max:
+            raise too_long
+    return "".join(blocks)
+
+
 def has_unit(source: object, column: str | int) -> bool:
     """Return whether the table has a row of units that gives a unit for this column."""
     with open_text(source, LEGACY) as (stream, path):
-        table = TableReader(stream, os.path.basename(path) or "text", column, None)
-        next(table.rows(), None)
+        table = TableReader("".join(first_lines(stream)), os.path.basename(path) or "text", column, None)
+    table.ragged = True
+    with suppress(ValueError):  # the first lines may end within a row; `numbers` reports real damage
+        table.sift()
     return table.unit is not None
 
 
@@ -110,14 +137,8 @@ def preview(source: object, column: str | None) -> tuple[str, str, list[str], li
         head = first_lines(stream)
     if not any(map(str.strip, head)):
         raise EmptyError(f"{name}: there are no rows")
-    table = TableReader(head, name, column or 0, None, wide=True)
-    top, rows = table.header, []
-    try:
-        for row in table.reader:
-            if table.reader.line_num >= top.line and filled(row):
-                rows.append([cell.strip() for cell in row])
-    except csv.Error as error:
-        raise ValueError(f"{name}: line {table.reader.line_num}: {error}") from None
+    table = TableReader("".join(head), name, column or 0, None, wide=True)
+    rows = [row for line, row in header.rows_of(table.head, table.delimiter) if line >= table.header.line]
     rows[1:] = [row for row in rows[1:] if not data_rows.is_rule(row)]
     if len(rows) > 2 and data_rows.units_of(rows[1]):
         del rows[1]
@@ -164,38 +185,34 @@ def _ends_with_total(values: np.ndarray) -> bool:
 
 
 class TableReader:
-    """The rows of a table below its header."""
+    """The rows of a table below its header. Call `sift` before any method that returns rows."""
 
     ragged = False  # whether a row may have more or fewer cells than the header
     named_rows = 0  # see Sieve
+    has_summaries = True  # False: every row that is not a comment is data
     dialect: type[csv.Dialect] = csv.excel
 
     def __init__(
-        self, stream: Iterable[str], name: str, column: str | int, delimiter: str | None, wide: bool = False
+        self, text: str, name: str, column: str | int, delimiter: str | None, wide: bool = False
     ) -> None:
-        csv.field_size_limit(max(csv.field_size_limit(), FIELD_MAX))
+        csv.field_size_limit(max(csv.field_size_limit(), frames.FIELD_MAX))
         self.name, self.column, self.wide = name, column, wide
-        lines = iter(stream)
-        head = first_lines(lines)
+        self._has_apostrophes = "'" in text
+        self._has_spaces = not text.isascii() or any(sign in text for sign in ' \t\v\f"')
+        head = first_lines(lines_of(text))
+        self._rest = text[sum(map(len, islice(lines_of(text), len(head)))) :]
         rows = spaced_rows(head) if delimiter is None else []
         spaced = bool(rows) and self._is_spaced(head, rows)
         if spaced:
-            head, lines, delimiter = list(with_tabs(without_titles(head, rows[0]))), with_tabs(lines), "\t"
-        self.header = self._find_header(head, delimiter)
+            head = list(map(with_tabs, without_titles(head, rows[0])))
+            self._rest, delimiter = with_tabs(self._rest), "\t"
+        self.head, self.header = head, self._find_header(head, delimiter)
         self.delimiter = self.header.separator
         self.kind = kind_of(" " if spaced else self.delimiter)
-        self._lines: list[str] = []  # the raw lines of the latest row
-        self._has_hash_ids = all(line[0] == "#" for line in head[self.header.line :] if line.strip())
-        above = self.header.line - 1
-        lines = chain(["\n"] * above, head[above:], lines)
-        self.reader = csv.reader(_record_lines(lines, self._lines), self.dialect, delimiter=self.delimiter)
 
     @cached_property
     def sieve(self) -> Sieve:
-        """The filter that drops non-data rows.
-
-        Its `units` are set once the first row has been read, and its `left_out` is complete once all have.
-        """
+        """What is known of the rows that are not data. It is complete after `sift`."""
         titles = self.header.cells if self.header.named else [""] * len(self.header.cells)
         return Sieve(self.name, titles, self.named_rows)
 
@@ -204,43 +221,78 @@ class TableReader:
         """The unit that the table's row of units gives the column, or None."""
         return self.sieve.units.get(self.header.place(self.column, self.name))
 
-    def rows(self) -> Iterator[Row]:
-        """The rows of data, each as wide as the header, with their cells as they were written."""
-        return self.sieve.data(self._raw_rows(), self._fit_to_header)
+    def sift(self) -> None:
+        """Decide which rows are data, and raise ValueError for a damaged one."""
+        top, width = self.header, len(self.header.cells)
+        above = top.line - 1
+        if top.named:  # the header can span several lines
+            reader = csv.reader(self.head[above:], self.dialect, delimiter=self.delimiter)
+            next(reader, None)
+            above += reader.line_num
+        rows = frames.Rows("".join([*self.head[above:], self._rest]), self.delimiter, self.dialect, above + 1)
+        self._rows, self._rest = rows, ""
+        longest_word = max(re.findall(r"\w+|\S", " ".join(self.sieve.titles)), key=len, default="#")
+        is_suspect = rows.is_unusual | (rows.widths != width) | rows.find([longest_word, "#", *data_rows.STEMS])
+        self._is_data = np.ones(len(rows.lines), bool)
+        for k in np.flatnonzero(is_suspect).tolist():
+            self._is_data[k] = self._has_content(k)
+        if self.has_summaries:
+            kept = np.flatnonzero(self._is_data)
+            row = lru_cache(data_rows.COMPARED_ROWS_MAX + data_rows.BLOCK_ROWS)(lambda k: self._row(kept[k]))
+            self._is_data[kept] = self.sieve.sift(len(kept), row, np.flatnonzero(is_suspect[kept]).tolist())
+        for k in () if self.ragged else np.flatnonzero(self._is_data & (rows.widths != width)):
+            self._check_width(*self._row(k))
 
-    def texts(self) -> Iterator[Row]:
-        """Yield the data rows with each cell stripped and unescaped."""
-        return ((line, [unescaped(cell.strip()) for cell in row]) for line, row in self.rows())
+    def frame(self, texts: Collection[int], numbers: Collection[int] = (), decimal: str = ".") -> DataFrame:
+        """Return these columns of the data, as described in `frames`. Texts are stripped."""
+        frame = self._rows.frame(self._is_data, len(self.header.cells), texts, numbers, decimal)
+        for place, cells in frame.items():
+            if self._has_spaces and not frames.has_numbers(cells):
+                frame[place] = cells.str.strip()
+        return frame
 
-    def cells(self, where: Mapping[str, object] | None) -> Iterator[tuple[int, str]]:
-        """Yield the line number and the column's text for each row that matches `where`."""
+    def first_rows(self, count: int) -> list[list[str]]:
+        """Return the stripped cells of the first rows of data, each row as wide as the header."""
+        rows = self._rows.split(np.flatnonzero(self._is_data)[:count].tolist())
+        return [data_rows.padded([cell.strip() for cell in row], len(self.header.cells)) for row in rows]
+
+    def columns(self) -> tuple[list[int], list[list[str]]]:
+        """Return the lines of the data, and the stripped and unescaped texts of each column."""
+        frame = self.frame(range(len(self.header.cells)))
+        columns = [np.asarray(cells).tolist() for _, cells in frame.items()]
+        if self._has_apostrophes:
+            columns = [list(map(unescaped, cells)) for cells in columns]
+        return frame.index.tolist(), columns
+
+    def texts(self) -> list[Row]:
+        """Return the same as `columns`, by rows."""
+        lines, columns = self.columns()
+        return [(line, cells) for line, *cells in zip(lines, *columns, strict=True)]
+
+    def select(self, where: Mapping[str, object] | None, decimal: str | None) -> Series:
+        """Sift the rows, and return the column's cells in those that match `where`.
+
+        The cells are texts unless the first rows show the decimal sign, or `decimal` says what to assume.
+        """
         place = self.header.place(self.column, self.name)
-        unmatched_texts: dict[str, set[str]] = {key: set() for key in where or {}}
         conditions = [
-            (self.header.place(str(key), f"{self.name}: where"), texts_of(value), unmatched_texts[key])
+            (key, self.header.place(str(key), f"{self.name}: where"), texts_of(value))
             for key, value in (where or {}).items()
         ]
-        self.sieve.names.update(text for _, texts, _ in conditions for text in texts)
-        any_matched = not conditions
-        for line, row in self.rows():
-            for index, texts, others in conditions:
-                text = unescaped(row[index].strip())
-                if text not in texts:
-                    if len(others) < 8:
-                        others.add(text)
-                    break
-            else:
-                any_matched = True
-                yield line, row[place].strip()
-        if not any_matched:
-            seen_text = "; ".join(
-                f"{key} is {', '.join(sorted(map(short, values)))}"
-                for key, values in unmatched_texts.items()
-                if values
-            )
-            raise ValueError(
-                f"{self.name}: no row has {dict(where or {})}: {seen_text or 'there are no rows'}"
-            )
+        self.sieve.names.update(text for *_, texts in conditions for text in texts)
+        self.sift()
+        decimal = decimal or amounts.decimal_sign([[row[place] for row in self.first_rows(header.LINES)]])
+        text_places = [k for _, k, _ in conditions] + ([] if decimal else [place])
+        frame = self.frame(text_places, [place], decimal or ".")
+        seen = []
+        for key, k, texts in conditions:
+            matches = frame[k].isin([*texts, *map(escaped, texts)])
+            if others := [short(unescaped(text)) for text in frame[k][~matches].unique()[:VALUES_SHOWN]]:
+                seen.append(f"{key} is {', '.join(sorted(others))}")
+            frame = frame[matches]
+        if where and frame.empty:
+            raise ValueError(f"{self.name}: no row has {dict(where)}: {'; '.join(seen) or 'there are no rows'}")
+        return frame[place]
 
     def _is_spaced(self, head: list[str], rows: list[list[str]]) -> bool:
         return _needs_spaces(head, rows, self.column, self.wide)
@@ -248,49 +300,37 @@ class TableReader:
     def _find_header(self, head: list[str], delimiter: str | None) -> Header:
         return header.find(head, self.column, self.name, delimiter)
 
-    def _is_comment(self, line: int, row: list[str]) -> bool:
-        """Whether a row starting with "#" is a comment.
+    def _is_comment(self, line: int, row: list[str], text: str) -> bool:
+        """Whether a row starting with "#" is a comment. `text` is the row as it was written.
 
         A row as wide as the header is data if it starts like "#12", which may be an id. One that starts like
         "# 12" is data only if all rows start with "#".
         """
-        is_commented_out = self._lines[0].startswith("# ") and not self._has_hash_ids
-        return is_commented_out or len(row) != len(self.header.cells)
+        has_hash_ids = all(other[0] == "#" for other in self.head[self.header.line :] if other.strip())
+        return (text.startswith("# ") and not has_hash_ids) or len(row) != len(self.header.cells)
 
-    def _raw_rows(self) -> Iterator[Row]:
-        """The rows below the header that are neither empty nor comments."""
-        lines, end = self._lines, 0
-        start = self.header.line + self.header.named
+    def _row(self, position: int) -> Row:
+        """Split a row; raise ValueError if a stray quotation mark has joined it with the next lines."""
+        line = int(self._rows.lines[position])
+        is_joined = self._rows.text(position).count("\n") > 1
         try:
-            for row in self.reader:
-                line = end + 1
-                end += len(lines)
-                if line >= start and row and (row[0].strip() or "".join(row).strip()):
-                    if end > line:
-                        self._check_quotes(line)
-                    if "#" in row[0] and COMMENT.match(row[0]) and self._is_comment(line, row):
-                        self.sieve.leave(line, data_rows.COMMENT)
-                    else:
-                        yield line, row
-                lines.clear()
+            return line, next(self._rows.split([position], strict=is_joined))
         except csv.Error as error:
-            raise ValueError(f"{self.name}: line {end + 1}: {error}") from None
+            cause = "a quotation mark opens a cell and does not close it" if is_joined else error
+            raise ValueError(f"{self.name}: line {line}: {cause}") from None
 
-    def _check_quotes(self, line: int) -> None:
-        """Reject lines that a stray quotation mark has joined."""
-        try:
-            list(csv.reader(self._lines, self.dialect, delimiter=self.delimiter, strict=True))
-        except csv.Error:
-            raise ValueError(
-                f"{self.name}: line {line}: a quotation mark opens a cell and does not close it"
-            ) from None
+    def _has_content(self, position: int) -> bool:
+        """Whether a row is neither blank nor a comment. A comment is recorded."""
+        line, row = self._row(position)
+        if row and COMMENT.match(row[0]) and self._is_comment(line, row, self._rows.text(position)):
+            self.sieve.leave(line, data_rows.COMMENT)
+            return False
+        return filled(row) > 0
 
-    def _fit_to_header(self, row: Row) -> Row:
-        """Pad or cut a row to the header's width; raise ValueError if cells would be lost or are missing."""
-        (line, cells), width = row, len(self.header.cells)
-        if len(cells) == width:
-            return row
-        if not self.ragged and (filled(cells[width:]) or any(self.header.cells[len(cells) :])):
+    def _check_width(self, line: int, cells: list[str]) -> None:
+        """Raise ValueError if a row has filled cells beyond the header, or lacks a cell that has a title."""
+        width = len(self.header.cells)
+        if filled(cells[width:]) or any(self.header.cells[len(cells) :]):
             reference = (
                 f"the header in line {self.header.line}" if self.header.named else f"line {self.header.line}"
             )
@@ -299,14 +339,6 @@ class TableReader:
             if self.delimiter == "," and len(cells) > width:
                 text += "; write a number with a decimal comma in quotes, or separate columns with semicolons"
             raise ValueError(text)
-        return line, data_rows.padded(cells, width)
-
-
-def _record_lines(lines: Iterable[str], seen: list[str]) -> Iterator[str]:
-    """Yield the lines unchanged, appending each to `seen`."""
-    for line in lines:
-        seen.append(line)
-        yield line
 
 
 def texts_of(value: object) -> set[str]:

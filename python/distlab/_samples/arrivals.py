@@ -7,6 +7,7 @@ warning says so.
 
 from __future__ import annotations
 
+import io
 import re
 from collections.abc import Mapping
 from typing import Any
@@ -17,7 +18,7 @@ from distlab._base import units
 from distlab._base.checks import plural, short, warn
 from distlab._base.files import LEGACY
 from distlab._inputs.table import ROWS_MAX, Table
-from distlab._readers import header
+from distlab._readers import frames, header
 from distlab._readers.amounts import is_duration
 from distlab._readers.logs import Column, Log, open_log
 from distlab._samples import log_fields, timestamps
@@ -80,7 +81,7 @@ def arrivals(
         with open_log(source, "arrivals", LEGACY) as log:
             times, counts, columns_used = _read_log(log, column, unit, where, count)
     else:
-        log = Log((), "arrivals")
+        log = Log("arrivals")
         times, counts, columns_used = _read_in_memory(log, source, column, unit, where, count)
     name = log.name
     size = times.ns.size if counts is None else sum(counts.tolist())
@@ -160,7 +161,7 @@ def _read_rows(
 ) -> ArrivalTimes:
     if not log.sample:
         raise log.nothing("times")
-    places = log_fields.time_places(log, column, any_name=True)
+    places = log_fields.time_places(log, column, required=True)
     if not places:
         first_values = log.values(0)
         if (
@@ -174,22 +175,14 @@ def _read_rows(
     count_column = log_fields.count_place(log, count, places)
     log_fields.check_metrics(log, where or ())
     url_column = _request_field(log)
-    cells, counts = [], {}
-    for line, row in log.selected(where, (*places, count_column, url_column)):
-        if url_column is not None and not row[url_column]:
+    frame = log.read(where, (*log_fields.list_text_fields(log, places), count_column, url_column), places)
+    if url_column is not None:
+        for line in frame.index[frame[url_column] == ""].tolist():
             log.leave(line, f"without {log.names[url_column]}", harmless=True)
-            continue
-        cells.append((line, " ".join([row[k] for k in places]).strip()))
-        if count_column is not None:
-            counts[line] = row[count_column]
-    if not cells:
+        frame = frame[frame[url_column] != ""]
+    if frame.empty:
         raise log.nothing("times")
-
-    def skip(line: int) -> None:
-        log.leave(line, "without a time")
-        counts.pop(line, None)
-
-    times = log_fields.times_of(cells, log, places, unit, skip)
+    times, has_time = log_fields.times_of(log_fields.join_fields(frame, places), log, places, unit, skip=True)
     columns_used = {"time": " + ".join(log.names[k] for k in places)}
     if (
         column is None
@@ -200,7 +193,7 @@ def _read_rows(
         _require_time_like_order(times, log.name, f"the numbers in {columns_used['time']!r}")
     if count_column is None:
         return times, None, columns_used
-    request_counts = np.array([log_fields.count_of(text, line, log.name) for line, text in counts.items()])
+    request_counts = log_fields.counts_of(frame[count_column][has_time], log.name)
     return times, request_counts, columns_used | {"count": log.names[count_column]}
 
 
@@ -217,32 +210,28 @@ def _request_field(log: Log) -> int | None:
 
 def _read_unstructured_lines(log: Log, unit: str | None) -> ArrivalTimes:
     """Read the first timestamp in each line, or the number with which the line begins."""
-    cells = timestamps.with_halves_behind(list(log.texts()))
-    head = [text for _, text in cells[: header.LINES]]
+    cells = timestamps.with_halves_behind(frames.column_of(*zip(*log.texts(), strict=True)))
+    head = cells.iloc[: header.LINES].tolist()
     form = timestamps.form_of(head)
     numbers = [match[1] for text in head if (match := LEADING_NUMBER.match(text))]
     are_epochs = 2 * sum(bool(timestamps.EPOCH.fullmatch(text)) for text in numbers) > len(head)
     if log.mostly(is_duration):
         description = "each line"
     elif log.mostly(NAMED_EPOCH.search):
-        cells = [(line, match[1] if (match := NAMED_EPOCH.search(text)) else "") for line, text in cells]
+        cells = cells.map(lambda text: match[1] if (match := NAMED_EPOCH.search(text)) else "")
         description = "the epoch in each line"
     elif 2 * len(numbers) >= len(head) and (form is None or are_epochs or unit is not None):
-        cells = [(line, match[1] if (match := LEADING_NUMBER.match(text)) else "") for line, text in cells]
+        cells = cells.map(lambda text: match[1] if (match := LEADING_NUMBER.match(text)) else "")
         description = "the first number of each line"
     elif form is None:
-        line, text = cells[0]
-        raise ValueError(f"{log.name}: line {line}: there is no time in {short(text)}")
+        raise ValueError(f"{log.name}: line {cells.index[0]}: there is no time in {short(head[0])}")
     elif form is timestamps.CLOCK and log.mostly(timestamps.DATE.search):
-        matches = (
-            (line, timestamps.DATE.search(text), timestamps.CLOCK.search(text)) for line, text in cells
-        )
-        cells = [(line, f"{date[0]} {clock[0]}" if date and clock else "") for line, date, clock in matches]
+        cells = cells.map(_find_date_and_time)
         description = "the first date and time of each line"
     else:
         description = "the first timestamp of each line"
         _refuse_second_timestamp(log, form)
-    times = log_fields.times_of(cells, log, [], unit, lambda line: log.leave(line, "without a time"))
+    times, _ = log_fields.times_of(cells, log, [], unit, skip=True)
     if (
         "number" in description
         and not are_epochs
@@ -257,6 +246,11 @@ def _read_unstructured_lines(log: Log, unit: str | None) -> ArrivalTimes:
         if unit is None:
             raise ValueError(f"{log.name}: if {description} is its time, confirm that by giving its unit")
     return times, None, {"time": description}
+
+
+def _find_date_and_time(text: str) -> str:
+    date, clock = timestamps.DATE.search(text), timestamps.CLOCK.search(text)
+    return f"{date[0]} {clock[0]}" if date and clock else ""
 
 
 def _refuse_second_timestamp(log: Log, form: re.Pattern[str]) -> None:
@@ -275,8 +269,8 @@ def _refuse_second_timestamp(log: Log, form: re.Pattern[str]) -> None:
 
 def _refuse_aggregated_rows(log: Log, times: Times) -> None:
     """Raise ValueError if rows of a time and a number come at equal intervals, as in an export."""
-    steps = np.unique(np.diff(np.sort(times.ns)))
-    if times.ns.size > 2 and steps.size == 1 and not steps[0] % NS and log.mostly(TIME_AND_NUMBER.fullmatch):
+    steps = np.diff(np.sort(times.ns))
+    if steps.size > 1 and not np.ptp(steps) and not steps[0] % NS and log.mostly(TIME_AND_NUMBER.fullmatch):
         raise ValueError(
             f"{log.name}: there is a row every {steps[0] // NS} s, which may stand for many requests; if a "
             "column says how many there were, name it as count, or else turn count off"
@@ -321,7 +315,7 @@ def _read_array(log: Log, source: Any, unit: str | None) -> Times:
     if not array.size:
         raise log.nothing("times")
     if array.dtype.kind == "U":
-        texts = Log(array.tolist(), log.name)
+        texts = Log(log.name, io.StringIO("\n".join(text.rstrip("\n") for text in array.tolist())))
         log.left = texts.left
         return _read_log(texts, None, unit, None, None)[0]
     if not np.isfinite(array).all():

@@ -8,11 +8,18 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Mapping
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
+import numpy as np
+
+from distlab._base.aliases import Array
 from distlab._base.checks import plural, warn
+from distlab._readers import frames
 from distlab._readers.logs import Column, Log
 from distlab._samples.log_fields import URLS
+
+if TYPE_CHECKING:
+    from pandas import DataFrame, Series
 
 KEYS = ("key", "obj_id", "object_id", "object", "cache_key")
 HOSTS = ("vhost", "cs(Host)", "cs-host", "request.host", "http_host", "ClientRequestHost", "url.domain",
@@ -25,6 +32,7 @@ METHODS = ("method", "request.method", "cs-method", "ClientRequestMethod", "http
 READS = {"get", "gets", "head", "read", "get_lease"}
 WRITES = {"set", "add", "replace", "cas", "append", "prepend", "delete", "del", "incr", "decr", "set_lease",
           "write", "put", "post", "patch", "options"}  # fmt: skip
+CACHED_METHODS = ("GET", "HEAD", "")  # blank: the log does not say
 REQUEST_LINE = re.compile(r"([A-Z]+) (\S+)(?: HTTP/[\d.]+)?")
 ADDRESS = re.compile(r"[\d.]+|[\da-fA-F]*:[\da-fA-F.]*:[\da-fA-F:.]*")
 
@@ -32,7 +40,7 @@ Where = Mapping[Any, object] | None
 
 
 class Keys:
-    """Builds the key of each row, and tracks the writes and hosts that the keys ignore."""
+    """Finds the fields of the key, numbers the keys, and warns of the writes and hosts that they ignore."""
 
     def __init__(self, log: Log, column: Column, where: Where) -> None:
         def first(names: Iterable[str]) -> int | None:
@@ -71,11 +79,7 @@ class Keys:
         self.operation = next(operations, None) if method is None else None
         self.operation = None if self.operation in filtered_columns else self.operation
         self.used = (*self.parts, self.host, self.other, self.query, self.method, self.operation)
-        self.hosts: set[str] = set()
-        # Each value of `other`, a host column that is not part of the key -> its first line.
-        self.others: dict[str, int] = {}
-        self.writes = 0
-        self.write = (0, "")  # line and operation of the first write
+        self._has_hosts = False
 
     def _is_host(self, place: int) -> bool:
         values = self.log.values(place)
@@ -89,47 +93,81 @@ class Keys:
         values = {value.lower() for value in self.log.values(place)}
         return bool(values) and values <= READS | WRITES
 
-    def of(self, line: int, row: list[str]) -> str | None:
-        """Return the key of a row, or None if the row is skipped."""
-        key = row[self.parts[0]] if len(self.parts) == 1 else "\0".join([row[k] for k in self.parts])
-        method = "GET" if self.method is None else row[self.method].strip()
+    def select(self, frame: DataFrame) -> DataFrame:
+        """Return the rows that are requests for a key. A request line is replaced by its URL."""
+        place = self.parts[0]
+        methods = None if self.method is None else frame[self.method]
         if self.lined:
-            match = REQUEST_LINE.fullmatch(key)
-            method, key = match.groups() if match else ("", "")
-            method = "" if self.any_method else method
-        if not key and (self.table or self.log.kind == "log"):
-            raise ValueError(f"{self.log.name}: line {line}: the key is empty")
-        if not key or method.upper() not in ("GET", "HEAD", ""):
-            missing = "a GET or HEAD request" if key else self.log.names[self.parts[0]]
-            self.log.leave(line, f"without {missing}")
-            return None
-        if self.operation is not None and row[self.operation].lower() in WRITES:
-            self.write = self.write if self.writes else (line, row[self.operation])
-            self.writes += 1
-        if self.query is not None and row[self.query] not in ("", "-") and "?" not in key:
-            key += "?" + row[self.query]
-        if self.other is not None:
-            self.others.setdefault(row[self.other].lower(), line)
-        if self.host is None:
-            return key
-        host = row[self.host].lower().removesuffix(":443").removesuffix(":80")
-        self.hosts.add(host)
-        return f"{host} {key}"
+            methods = None if self.any_method else frame[place].map(lambda text: _split_request(text)[0])
+            frame = frame.copy()
+            frame[place] = frame[place].map(lambda text: _split_request(text)[1])
+        has_key = (frame[place] != "").to_numpy() | (len(self.parts) > 1)
+        if not has_key.all() and (self.table or self.log.kind == "log"):
+            raise ValueError(f"{self.log.name}: line {frame.index[has_key.argmin()]}: the key is empty")
+        is_request = has_key
+        if methods is not None:
+            is_request = has_key & frames.apply(methods, lambda text: text.strip().upper() in CACHED_METHODS)
+        for line, is_other in zip(frame.index[~is_request].tolist(), has_key[~is_request], strict=True):
+            self.log.leave(line, f"without {'a GET or HEAD request' if is_other else self.log.names[place]}")
+        return frame if is_request.all() else frame[is_request]
 
-    def report(self) -> str:
-        """Warn of writes and hosts that the keys ignore, and return the names of the key's fields."""
-        name, names = self.log.name, self.log.names
-        if self.writes and self.operation is not None:
-            column = names[self.operation].removeprefix("column ")
+    def number(self, frame: DataFrame) -> Array:
+        """Return the key of each selected row. Keys are numbered from 0, in order of appearance."""
+        parts = [frame[place] for place in self.parts]
+        if self.query is not None:
+            paths, queries = parts[0].astype(object), frame[self.query].astype(object)
+            is_whole = queries.isin(["", "-"]) | paths.str.contains("?", regex=False)
+            parts[0] = paths.where(is_whole, paths + "?" + queries)
+        host_count = 1
+        if self.host is not None:
+            hosts = frame[self.host].map(lambda text: text.lower().removesuffix(":443").removesuffix(":80"))
+            parts.append(hosts)
+            host_count, self._has_hosts = hosts.nunique(), bool((hosts != "").any())
+        self._warn_of_writes(frame)
+        self._warn_of_other_hosts(frame, host_count)
+        return _number_rows(parts)
+
+    def describe(self) -> str:
+        """Return the names of the key's fields."""
+        places = (self.host if self._has_hosts else None, *self.parts, self.query)
+        return " + ".join(self.log.names[k] for k in places if k is not None)
+
+    def _warn_of_writes(self, frame: DataFrame) -> None:
+        if self.operation is None:
+            return
+        operations = frame[self.operation]
+        writes = operations[frames.apply(operations, lambda text: text.lower() in WRITES)]
+        if len(writes):
+            column = self.log.names[self.operation].removeprefix("column ")
             warn(
-                f"{name}: line {self.write[0]}: {self.write[1]!r} and other writes count as reads "
-                f"({plural(self.writes, 'row')}); select the reads with where, in column {column}"
+                f"{self.log.name}: line {writes.index[0]}: {writes.iloc[0]!r} and other writes count as "
+                f"reads ({plural(len(writes), 'row')}); select the reads with where, in column {column}"
             )
-        if self.other is not None and len(self.others) > max(len(self.hosts), 1):
-            other = names[self.other]
+
+    def _warn_of_other_hosts(self, frame: DataFrame, host_count: int) -> None:
+        """Warn if a column of hosts that is not part of the key has more values than the key has hosts."""
+        if self.other is None:
+            return
+        _, hosts = frames.distinct(frame[self.other].str.lower())
+        if len(hosts) > host_count:
+            other, key = self.log.names[self.other], self.log.names[self.parts[0]]
             warn(
-                f"{name}: line {list(self.others.values())[1]}: {other!r} has {len(self.others)} values and "
-                f"is not part of the key; if they are sites, give the key {other}+{names[self.parts[0]]}"
+                f"{self.log.name}: line {hosts[1][0]}: {other!r} has {len(hosts)} values and is not part of "
+                f"the key; if they are sites, give the key {other}+{key}"
             )
-        places = (self.host if any(self.hosts) else None, *self.parts, self.query)
-        return " + ".join(names[k] for k in places if k is not None)
+
+
+def _split_request(text: str) -> tuple[str, str]:
+    """Return the method and the URL of a request line, or blanks."""
+    match = REQUEST_LINE.fullmatch(text)
+    return (match[1], match[2]) if match else ("", "")
+
+
+def _number_rows(columns: list[Series]) -> Array:
+    """Number the distinct rows of some columns from 0, in order of appearance."""
+    import pandas as pd
+
+    numbers = columns[0].factorize()[0].astype(np.int64)
+    for column in columns[1:]:
+        numbers = pd.factorize(numbers * len(column) + column.factorize()[0])[0].astype(np.int64)
+    return numbers

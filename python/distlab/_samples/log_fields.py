@@ -1,26 +1,38 @@
 """Find the fields of a log that hold the time, the count and the URL of a request.
 
 Candidate fields are found by name, and confirmed by their first values. Names are compared ignoring case,
-punctuation and unit, so "request.uri" (Caddy) matches "request_uri" (NGINX).
+punctuation and unit, so "request.uri" (Caddy) matches "request_uri" (NGINX). If several
+fields may be the time, it is the one that behaves like a clock: it advances with the lines.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable
+from contextlib import suppress
 from itertools import pairwise
+from typing import TYPE_CHECKING
 
+import numpy as np
+
+from distlab._base.aliases import Array
 from distlab._base.checks import short
-from distlab._readers import amounts
+from distlab._readers import amounts, frames
 from distlab._readers.decimals import is_number
 from distlab._readers.logs import UNIT, Column, Log
 from distlab._samples import timestamps
-from distlab._samples.timestamps import Cell, Times, is_amount
+from distlab._samples.timestamps import Times, is_amount
+
+if TYPE_CHECKING:
+    from pandas import DataFrame, Series
 
 TIMES = (  # in order of preference: start times before end times, and fine clocks before coarse ones
     "StartUTC", "EdgeStartTimestamp", "start_time", "msec", "time", "timestamp", "ts", "time_iso8601",
     "time_local", "datetime", "op_time", "arrival_time", "__REALTIME_TIMESTAMP", "date",
 )  # fmt: skip
+CLOCK_ROWS_MIN = 10  # fewer values can be in order by chance
+CLOCK_CORRELATION = 0.9  # least rank correlation of a clock with the lines, which may be a little out of order
+SPAN_SLACK = 60  # seconds by which two clocks of the same requests may differ, besides a factor of two
 URLS = (
     "request_uri", "request.url", "httpRequest.requestUrl", "ClientRequestURI", "url.original", "req.url",
     "url", "uri", "path", "cs-uri", "cs-uri-stem", "RequestPath", "ClientRequestPath", "url.path", "http.url",
@@ -83,13 +95,13 @@ def _dated_timestamp_fields(log: Log, place: int) -> list[int]:
     return places if len(places) > 1 or _most_values_pass(log, place, _is_dated) else []
 
 
-def time_places(log: Log, column: Column, any_name: bool) -> list[int]:
+def time_places(log: Log, column: Column, required: bool) -> list[int]:
     """Return the fields whose texts, joined by spaces, form the time.
 
-    With `any_name`, a column of dates is accepted whatever its name.
+    If a time is `required`, the only column of dates is accepted whatever its name and its order.
     """
     places = (
-        _guess_time_fields(log, any_name) if column is None else _timestamp_fields(log, log.place(column))
+        _guess_time_fields(log, required) if column is None else _timestamp_fields(log, log.place(column))
     )
     if places and not _dated_timestamp_fields(log, places[0]):
         for k in log.places(["date", "day"]):
@@ -101,38 +113,81 @@ def time_places(log: Log, column: Column, any_name: bool) -> list[int]:
     return places
 
 
-def _guess_time_fields(log: Log, any_name: bool) -> list[int]:
+def _guess_time_fields(log: Log, required: bool) -> list[int]:
+    """Choose among the fields with a usual name and the others that have dates; raise if that is a guess."""
     named = log.places(TIMES)
-    for place in named:
-        if places := _dated_timestamp_fields(log, place):
-            return places
+    usual = [places for k in named if (places := _dated_timestamp_fields(log, k))]
+    others = _list_dated_fields(log, but={k for places in usual for k in places})
+    dates = [places for places in others if not is_number(log.values(places[0])[0])]
+    if usual:
+        return _confirm_usual_clock(log, usual, dates)
     undated = [
         k
         for k in named
         if _most_values_pass(log, k, lambda text: is_amount(text) or timestamps.CLOCK.search(text))
     ]
-    fallback = (log.places(["time", "timestamp"]) or undated)[:1]
-    return (_time_fields_by_content(log, fallback) if any_name else []) or fallback
+    by_name = [[k] for k in (log.places(["time", "timestamp"]) or undated)[:1]]
+    # Prefer dates, because an id can look like an epoch time.
+    candidates = [*dates, *by_name] or (others if required else [])
+    if len(candidates) == 1 and (required or by_name):
+        return candidates[0]
+    clocks = [places for places in candidates if _advances(_sample_times(log, places))]
+    if len(clocks) > 1 or (not clocks and len(candidates) > 1 and (required or by_name)):
+        raise _several_clocks_error(log, clocks or candidates)
+    return clocks[0] if clocks else []
 
 
-def _time_fields_by_content(log: Log, named: list[int]) -> list[int]:
-    """Return the first timestamp fields that hold dates, whatever their names.
-
-    Epoch numbers qualify too if no field is `named` as a time.
-    """
+def _list_dated_fields(log: Log, but: set[int]) -> list[list[int]]:
+    """Return the fields of each timestamp with a date, whatever their names."""
     filled = (
         k for k in range(len(log.names)) if 2 * sum(bool(row[k]) for row in log.sample) > len(log.sample)
     )
-    candidates = list(
-        dict.fromkeys(tuple(places) for k in filled if (places := _dated_timestamp_fields(log, k)))
-    )
-    dates = [places for places in candidates if not is_number(log.values(places[0])[0])]
-    # Prefer dates, because an id can look like an epoch time.
-    candidates = dates if dates or named else candidates
-    if candidates and (len(candidates) > 1 or named):
-        names = ", ".join(log.names[k] for k in (*(places[0] for places in candidates), *named))
-        raise ValueError(f"{log.name}: any of these columns may be the time: {names}; name one")
-    return list(candidates[0]) if candidates else []
+    stamps = (tuple(places) for k in filled if k not in but and (places := _dated_timestamp_fields(log, k)))
+    return [list(places) for places in dict.fromkeys(stamps) if but.isdisjoint(places)]
+
+
+def _confirm_usual_clock(log: Log, usual: list[list[int]], others: list[list[int]]) -> list[int]:
+    """Return the first of the `usual` timestamps that advances, or else the first.
+
+    Raise if one of the `others` advances too, but covers a different time. The end of each request does not.
+    """
+    if len(set(map(tuple, usual))) == 1 and not others:
+        return usual[0]
+    chosen = next((places for places in usual if _advances(_sample_times(log, places))), usual[0])
+    own = _sample_times(log, chosen)
+    for places in others:
+        times = _sample_times(log, places)
+        if own.size and _advances(times):
+            shorter, longer = sorted([np.ptp(own), np.ptp(times)])
+            if longer > 2 * shorter + SPAN_SLACK:
+                raise _several_clocks_error(log, [chosen, places])
+    return chosen
+
+
+def _sample_times(log: Log, places: list[int]) -> Array:
+    """Return the seconds in the first rows, or none if these fields have too few times."""
+    texts = [text for row in log.sample if (text := " ".join(row[k] for k in places).strip())]
+    if len(texts) < CLOCK_ROWS_MIN:
+        return np.empty(0)
+    with suppress(ValueError):
+        cells = frames.column_of(range(len(texts)), texts)
+        scratch = Log(log.name)  # receives the lines without a time
+        return times_of(cells, scratch, [], _unit_of(log, places, None), skip=True)[0].ns / timestamps.NS
+    return np.empty(0)
+
+
+def _advances(times: Array) -> bool:
+    """Whether times mostly rise with the lines, or mostly fall, as in a log that has the newest first."""
+    if times.size < CLOCK_ROWS_MIN or not np.ptp(times):
+        return False
+    ranks = np.searchsorted(np.sort(times), times)
+    orders = (np.sort(ranks), np.sort(ranks)[::-1])
+    return bool(max(np.corrcoef(ranks, order)[0, 1] for order in orders) > CLOCK_CORRELATION)
+
+
+def _several_clocks_error(log: Log, candidates: list[list[int]]) -> ValueError:
+    names = ", ".join(log.names[places[0]] for places in candidates)
+    return ValueError(f"{log.name}: any of these columns may be the time: {names}; name one")
 
 
 def _unit_of(log: Log, places: list[int], unit: str | None) -> str | None:
@@ -150,41 +205,60 @@ def _unit_of(log: Log, places: list[int], unit: str | None) -> str | None:
     )
 
 
-def times_of(
-    cells: Sequence[Cell], log: Log, places: list[int], unit: str | None, skip: Callable[[int], None] | None
-) -> Times:
-    """Parse (line, text) cells into times. `places` are their fields, or empty if the texts are whole lines.
+def list_text_fields(log: Log, places: list[int]) -> list[int]:
+    """Return those fields of a time that must be read as texts. 20261222100000 is a date, not a number."""
+    is_plain = len(places) == 1 and timestamps.form_of(log.values(places[0])) is None
+    return [] if is_plain else places
 
-    `skip(line)` is called for each line without a time. If `skip` is None, such a line raises ValueError.
+
+def join_fields(frame: DataFrame, places: list[int]) -> Series:
+    """Return the cells of a time that may have several fields, such as a date and a time of day."""
+    cells = frame[places[0]]
+    for place in places[1:]:
+        cells = (cells.astype(object) + " " + frame[place].astype(object)).str.strip()
+    return cells
+
+
+def times_of(cells: Series, log: Log, places: list[int], unit: str | None, skip: bool) -> tuple[Times, Array]:
+    """Parse cells into times. `places` are their fields, or empty if the texts are whole lines.
+
+    Also return a mask of the cells that have a time. The others are left out if `skip`, and else refused.
     """
     name, unit = log.name, _unit_of(log, places, unit)
+    written = log.units.get(places[0]) if places else None
+    has_time = np.ones(len(cells), bool)
+    if frames.has_numbers(cells):
+        return timestamps.of_number_cells(cells, name, unit, written), has_time
+    if unit is None and (times := timestamps.of_iso(cells)):
+        return times, has_time
     cells = timestamps.with_halves_behind(cells)
-    head = [text for _, text in cells[:50] if text]
+    head = [text.strip() for text in cells.iloc[:50] if text.strip()]
     are_numbers = 2 * sum(map(is_amount, head)) >= len(head)
     form = None if are_numbers and unit is not None else timestamps.form_of(head)
     if form is not None and unit is not None:
         raise ValueError(f"{name}: unit has no effect, because the times are not numbers: {short(head[0])}")
     if form is timestamps.CLOCK and 2 * sum(bool(YEAR.search(text)) for text in head) > len(head):
         raise ValueError(
-            f"{name}: line {cells[0][0]}: the date in {short(head[0])} cannot be read; write it as 2026-12-22"
+            f"{name}: line {cells.index[0]}: the date in {short(head[0])} cannot be read; write it as "
+            "2026-12-22"
         )
 
-    def skip_or_raise(line: int, text: str) -> bool:
-        if skip is None or not (form or (are_numbers and head)):
+    def skip_or_raise(line: int, text: str) -> None:
+        if not skip or not (form or (are_numbers and head)):
             raise ValueError(f"{name}: line {line}: expected a time, got {short(text)}")
-        skip(line)
-        return False
+        skipped.append(line)
 
+    skipped: list[int] = []
     if form is None:
-        numeric_cells = [
-            cell for cell in cells if PLAIN.fullmatch(cell[1]) or is_amount(cell[1]) or skip_or_raise(*cell)
-        ]
-        return timestamps.of_number_cells(
-            numeric_cells, name, unit, log.units.get(places[0]) if places else None
-        )
-    searched = ((line, text, form.search(text)) for line, text in cells)
-    matches = ((line, match) for line, text, match in searched if match or skip_or_raise(line, text))
-    return timestamps.of_matches(((line, match) for line, match in matches if match), name)
+        has_time = frames.apply(cells, lambda text: bool(PLAIN.fullmatch(text)) or is_amount(text))
+        for line, text in cells[~has_time].items():
+            skip_or_raise(line, text)
+        times = timestamps.of_number_cells(cells[has_time], name, unit, written)
+    else:
+        times = timestamps.of_texts(cells.items(), form, name, skip_or_raise)
+    for line in skipped:
+        log.leave(line, "without a time")
+    return times, ~cells.index.isin(skipped)
 
 
 def count_place(log: Log, column: Column, time_columns: list[int]) -> int | None:
@@ -244,6 +318,12 @@ def check_metrics(log: Log, selected: Iterable[str | int]) -> None:
                 f"{log.name}: each row should be a request, but {log.names[place]!r} has {len(names)} "
                 f"values, such as {short(names[0])} and {short(names[1])}; select one with where"
             )
+
+
+def counts_of(cells: Series, name: str) -> Array:
+    """The number of requests in each cell of a column of texts."""
+    codes, texts = frames.distinct(cells)
+    return np.asarray(np.array([count_of(text, line, name) for line, text in texts], np.int64)[codes])
 
 
 def count_of(text: str, line: int, name: str) -> int:

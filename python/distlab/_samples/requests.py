@@ -7,23 +7,27 @@ from __future__ import annotations
 
 import os
 import re
-from array import array
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Mapping
 from itertools import islice
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
+from distlab._base.aliases import Array
 from distlab._base.checks import one_of, plural, short, unknown, warn
 from distlab._base.units import TIME_UNITS
 from distlab._inputs.table import ROWS_MAX, Table
+from distlab._readers import frames
 from distlab._readers.decimals import Numbers
 from distlab._readers.header import LINES, first_of, is_table
-from distlab._readers.logs import CONTROL, Column, Log, open_log
+from distlab._readers.logs import Column, Log, open_log
 from distlab._samples import log_fields, timestamps
 from distlab._samples.keys import KEYS, READS, WRITES, Keys, Where
 from distlab._samples.log_fields import URLS
 from distlab._samples.log_table import LogTable
+
+if TYPE_CHECKING:
+    from pandas import Series
 
 SIZES = (
     "size", "obj_size", "object_size", "bytes", "body_bytes_sent", "bytes_sent", "sc-bytes", "response_size",
@@ -93,13 +97,12 @@ def read_requests(
         if pattern is not None or where is not None or header is not None:
             raise ValueError("pattern, where and header apply to files only")
         return _collect_requests(_log_from_memory(source, columns), columns, None, unit)
-    with open_log(source, "requests", "surrogateescape") as log:
+    with open_log(source, "requests", "backslashreplace") as log:
         if pattern is not None:
             log.as_matches(_compile_pattern(pattern))
             columns = {role: role if role in log.names else None for role in columns}
         elif header is False and not named_columns:
-            whole = ((line, [text.strip()]) for line, text in enumerate(log.lines, 1) if text.strip())
-            log.as_rows("one key a line", ["key"], whole)
+            log.as_keys(verbatim=True)
         elif not log.data:
             raise log.nothing("requests")
         elif not log.as_known(
@@ -125,7 +128,7 @@ def _as_table_or_keys(log: Log, key: Column, named_columns: list[Any], header: b
     top, cells = titles or (0, [])
     tabular = len(cells) > 1 if titles else is_table(log.data[:LINES]) or log.mostly(_has_fields)
     if not (named_columns or header or tabular):
-        log.as_rows("one key a line", ["key"], islice(_one_key_per_line(log), int(titles is not None), None))
+        log.as_keys(verbatim=False, titled=titles is not None)
         return
     column = key if isinstance(key, int) else first_of(names, cells) or key or next(filter(None, cells), None)
     if column is None:
@@ -154,16 +157,6 @@ def _has_fields(line: str) -> bool:
     return len(words) > 2 or (len(words) == 2 and bool(timestamps.CLOCK.search(line))) or is_table([line])
 
 
-def _one_key_per_line(log: Log) -> Iterator[tuple[int, list[str]]]:
-    for line, text in enumerate(log.lines, 1):
-        if CONTROL.search(text):
-            raise ValueError(f"{log.name}: line {line}: expected a key, got binary data: {short(text)}")
-        if log.is_comment(line, text):
-            log.leave(line, "with a comment")
-        elif text.strip():
-            yield line, [text.strip()]
-
-
 def _log_from_memory(source: Any, columns: dict[str, Column]) -> Log:
     if isinstance(source, Table):
         source = source.columns
@@ -175,7 +168,7 @@ def _log_from_memory(source: Any, columns: dict[str, Column]) -> Log:
         if not isinstance(source, Iterable) or isinstance(source, set) or getattr(source, "ndim", 1) != 1:
             raise TypeError(f"the source must be a file, a sequence of keys or a table, not {short(source)}")
         source, names, kind = {"key": list(islice(source, ROWS_MAX + 1))}, ["key"], "sequence of keys"
-    log = Log((), "requests")
+    log = Log("requests")
     log.names = list(map(str, names))
     for role, column in columns.items():
         lacks_key = role == "key" and column is None and not log.places((*KEYS, *URLS))
@@ -191,7 +184,7 @@ def _collect_requests(log: Log, columns: dict[str, Column], where: Where, unit: 
         raise log.nothing("requests")
     key_builder = Keys(log, columns["key"], where)
     time_columns = (
-        [] if columns["time"] is False else log_fields.time_places(log, columns["time"], any_name=False)
+        [] if columns["time"] is False else log_fields.time_places(log, columns["time"], required=False)
     )
     size_column = (
         next(iter(log.places(SIZES)), None) if columns["size"] is None else log.place(columns["size"])
@@ -200,46 +193,30 @@ def _collect_requests(log: Log, columns: dict[str, Column], where: Where, unit: 
     log_fields.check_metrics(log, (*(where or ()), *key_builder.parts))
     size_unit = None if size_column is None else log.unit(size_column, "byte", "size")
     scale = size_unit.size if size_unit else 1.0
-    key_numbers: dict[str, int] = {}
-    keys = array("q")
-    counts = array("q")
-    sizes = Numbers(name, "size", "." if scale == 1 else None, False)
-    total = 0
-    stamps: list[timestamps.Cell] = []  # consecutive equal timestamps are stored, and later parsed, only once
-    stamp_indices = array("q")
-    for line, row in log.selected(where, (*key_builder.used, *time_columns, size_column, count_column)):
-        key = key_builder.of(line, row)
-        if key is None:
-            continue
-        counts.append(1 if count_column is None else log_fields.count_of(row[count_column], line, name))
-        total += counts[-1]
-        if total > ROWS_MAX:
-            raise ValueError(
-                f"{name}: more than {ROWS_MAX} requests; use a shorter period or a part of the keys"
-            )
-        keys.append(key_numbers.setdefault(key, len(key_numbers)))
-        if time_columns:
-            text = " ".join([row[k] for k in time_columns]).strip()
-            if not stamps or text != stamps[-1][1]:
-                stamps.append((line, text))
-            stamp_indices.append(len(stamps) - 1)
-        if size_column is not None:
-            _add_size(sizes, line, row[size_column], name, whole=scale == 1)
+    texts = (*key_builder.used, *log_fields.list_text_fields(log, time_columns), count_column)
+    frame = key_builder.select(log.read(where, texts, (*time_columns, size_column)))
+    counts = None if count_column is None else log_fields.counts_of(frame[count_column], name)
+    total = len(frame) if counts is None else sum(counts.tolist())
+    if total > ROWS_MAX:
+        raise ValueError(f"{name}: more than {ROWS_MAX} requests; use a shorter period or a part of the keys")
     if not total:
         raise log.nothing("requests")
-    _warn_if_no_key_repeats(log, len(key_numbers), len(keys), count_column is not None and not time_columns)
-    arrays: dict[str, Any] = {"key": np.array(keys)}
-    columns_used = {"key": key_builder.report()} if log.kind.startswith("table") or len(log.names) > 1 else {}
+    keys = key_builder.number(frame)
+    _warn_if_no_key_repeats(log, keys.max() + 1, len(keys), count_column is not None and not time_columns)
+    arrays: dict[str, Any] = {"key": keys}
+    has_fields = log.kind.startswith("table") or len(log.names) > 1
+    columns_used = {"key": key_builder.describe()} if has_fields else {}
     summary = plural(total, "request") + (
         f" in {plural(len(keys), 'row')}" if count_column is not None else ""
     )
-    if size_column is not None and any(sizes.values):
-        arrays["size"], columns_used["size"] = np.round(sizes.done() * scale), log.names[size_column]
+    if size_column is not None and (sizes := _read_sizes(frame[size_column], name, scale == 1)).any():
+        arrays["size"], columns_used["size"] = np.round(sizes * scale), log.names[size_column]
     if time_columns:
-        times = log_fields.times_of(stamps, log, time_columns, unit, None)
-        if columns["time"] is None and not times.start and timestamps.is_amount(stamps[0][1]):
+        stamps = log_fields.join_fields(frame, time_columns)
+        times, _ = log_fields.times_of(stamps, log, time_columns, unit, skip=False)
+        if columns["time"] is None and not times.start and timestamps.is_amount(str(stamps.iloc[0])):
             _refuse_if_not_times(times, name, log.names[time_columns[0]])
-        arrays["time"] = (times.ns[stamp_indices] - times.ns.min()) / timestamps.NS
+        arrays["time"] = (times.ns - times.ns.min()) / timestamps.NS
         columns_used["time"], summary = (
             " + ".join(log.names[k] for k in time_columns),
             f"{summary} over {times.span}",
@@ -247,22 +224,29 @@ def _collect_requests(log: Log, columns: dict[str, Column], where: Where, unit: 
     elif unit is not None:
         raise ValueError(f"{name}: unit has no effect, because the requests have no times")
     order = np.argsort(arrays["time"], kind="stable") if time_columns else np.arange(len(keys))
-    if count_column is not None:
-        order, columns_used["count"] = np.repeat(order, np.array(counts)[order]), log.names[count_column]
+    if counts is not None and count_column is not None:
+        order, columns_used["count"] = np.repeat(order, counts[order]), log.names[count_column]
     arrays = {role: cells[order] for role, cells in arrays.items()}
     return LogTable(arrays, total, name, log.report(columns_used, summary))
 
 
-def _add_size(sizes: Numbers, line: int, size: str, name: str, whole: bool) -> None:
-    is_number = sizes.add(line, "0" if size.strip() in "-" else size)
-    # A fraction of a byte is an error. "1,024" is let through, because it later becomes 1024; "1.024" is not,
-    # because it may mean kilobytes.
-    if not is_number or sizes.values[-1] < 0 or (whole and sizes.values[-1] % 1 and "," not in size):
-        raise ValueError(f"{name}: line {line}: expected a size in whole bytes, got {short(size)}")
+def _read_sizes(cells: Series, name: str, whole: bool) -> Array:
+    """Return the number in each cell, or 0 for a blank one. With `whole`, a fraction is an error."""
+    if frames.has_numbers(cells) and cells.min() >= 0 and (cells.dtype.kind == "i" or not whole):
+        return cells.to_numpy(float)
+    codes, texts = frames.distinct(cells)
+    sizes = Numbers(name, "size", "." if whole else None, False)
+    for line, size in texts:
+        is_number = sizes.add(line, "0" if size.strip() in "-" else size)
+        # "1,024" is let through, because it later becomes 1024; "1.024" is not, because it may be kilobytes.
+        if not is_number or sizes.values[-1] < 0 or (whole and sizes.values[-1] % 1 and "," not in size):
+            raise ValueError(f"{name}: line {line}: expected a size in whole bytes, got {short(size)}")
+    return np.asarray(sizes.done()[codes])
 
 
 def _refuse_if_not_times(times: timestamps.Times, name: str, column: str) -> None:
-    if timestamps.go_up_and_down(times):
+    changes = times.ns[np.append(True, np.diff(times.ns) != 0)]
+    if timestamps.go_up_and_down(timestamps.Times(changes)):
         raise ValueError(
             f"{name}: the numbers in {column!r} go up and down; name it as time to sort the requests by it, "
             "or turn time off if they are durations"

@@ -2,6 +2,7 @@
 
 A timestamp has a date, a time of day, AM or PM, and a zone. Ambiguities, such as the order of day and month
 or where a new day or year begins, are resolved from all timestamps together, or else reported.
+pandas converts the timestamps of ISO 8601. It would guess at the other forms, which patterns take apart.
 """
 
 from __future__ import annotations
@@ -9,15 +10,21 @@ from __future__ import annotations
 import datetime
 import re
 from array import array
-from collections.abc import Iterable, Sequence
-from typing import NamedTuple
+from collections.abc import Callable, Iterable, Sequence
+from contextlib import suppress
+from functools import partial
+from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
 
 from distlab._base import units
 from distlab._base.checks import short
-from distlab._readers.amounts import CellUnits, Unit, check_stated, is_duration
+from distlab._readers import frames
+from distlab._readers.amounts import Unit, check_stated, is_duration, of_column
 from distlab._readers.decimals import Numbers, is_number
+
+if TYPE_CHECKING:
+    from pandas import Series
 
 NS = 10**9
 HOUR, DAY = 3600 * NS, 86_400 * NS
@@ -65,6 +72,7 @@ DATE = re.compile(  # a date that stands alone, not one in a URL
         "|".join(re.sub(r"\?P<\w+>", "?:", date).replace("(?P=open)", "[-/.]") for date in _DATES)
     )
 )
+ISO = r"(?:19|20)\d\d[-/]\d\d[-/]\d\d[T ]\d\d:\d\d:\d\d(?:\.\d{1,9})?"
 TIME_OF_DAY = re.compile(_SHORT_CLOCK)
 EPOCH = re.compile(r"[12]\d{9}(?:\d{3}){0,3}(?:[.,]\d*)?|[12]\.\d+[eE]\+?(?:0?9|12|15|18)")
 AM_PM_PREFIX = re.compile(r"(?:(오전|上午|午前)|오후|下午|午後) ?(\d\d?:\d\d(?::\d\d(?:\.\d+)?)?)")
@@ -89,14 +97,11 @@ class Times(NamedTuple):
         return f"{seconds / size:.4g} {unit}" + (f" from {self.start}" if self.start else "")
 
 
-def with_halves_behind(cells: Sequence[Cell]) -> Sequence[Cell]:
+def with_halves_behind(cells: Series) -> Series:
     """Rewrite Korean, Chinese and Japanese AM and PM markers, which precede the time, as a suffix."""
-    if not any(AM_PM_PREFIX.search(text) for _, text in cells[:50]):
+    if not any(map(AM_PM_PREFIX.search, cells.iloc[:50])):
         return cells
-    return [
-        (line, AM_PM_PREFIX.sub(lambda match: f"{match[2]} {'AM' if match[1] else 'PM'}", text))
-        for line, text in cells
-    ]
+    return cells.map(partial(AM_PM_PREFIX.sub, lambda match: f"{match[2]} {'AM' if match[1] else 'PM'}"))
 
 
 def form_of(texts: Sequence[str]) -> re.Pattern[str] | None:
@@ -168,38 +173,62 @@ def is_amount(text: str) -> bool:
     return is_number(text) or is_duration(text)
 
 
-def of_number_cells(cells: Sequence[Cell], name: str, unit: str | None, written: Unit | None) -> Times:
+def of_number_cells(cells: Series, name: str, unit: str | None, written: Unit | None) -> Times:
     """Convert times written as numbers, with either decimal sign and perhaps with units.
 
     `written` is the unit from the table's row of units, if it has one.
     """
-    try:
-        return of_numbers(np.array([int(text) for _, text in cells], np.int64), name, unit)
-    except (ValueError, OverflowError):
-        parser = Numbers(name, "time", None, False)
-    with_units = CellUnits(parser)
-    for line, text in cells:
-        if not parser.add(line, text) and not with_units.add(line, text):
-            raise ValueError(f"{name}: line {line}: expected a time, got {short(text)}")
-    try:
-        values = parser.done()
-    except ValueError as error:
-        raise ValueError(re.sub("pass decimal=.*", "write it with a decimal point", str(error))) from None
-    if cell_unit := with_units.convert(values, written):
+    if frames.has_numbers(cells):
+        return of_numbers(cells.to_numpy(), name, unit)
+    with suppress(ValueError, OverflowError):  # a float would round nanoseconds since 1970
+        return of_numbers(frames.apply(cells, int, np.int64), name, unit)
+
+    def refuse(line: int, text: str) -> None:
+        raise ValueError(f"{name}: line {line}: expected a time, got {short(text)}")
+
+    parser = Numbers(name, "time", None, False, "write it with a decimal point")
+    values, cell_unit = of_column(cells, parser, written, refuse)
+    if cell_unit:
         check_stated(name, cell_unit, unit)
         unit = cell_unit.text.replace("µ", "u")
     return of_numbers(values, name, unit)
 
 
-def of_matches(matches: Iterable[tuple[int, re.Match[str]]], name: str) -> Times:
-    """Convert (line, match) pairs of one of the FORMS into times."""
+def of_iso(cells: Series) -> Times | None:
+    """Convert valid timestamps of ISO 8601 of which all have a zone, or none; else return None."""
+    import pandas as pd
+
+    has_zone = re.fullmatch(ISO, cells.iloc[0]) is None
+    if not cells.str.fullmatch(f"{ISO}(?:Z|{_OFFSET})" if has_zone else ISO).all():
+        return None
+    moments = pd.to_datetime(cells.to_numpy(), format="ISO8601", utc=True, errors="coerce", cache=False)
+    if moments.hasnans:
+        return None
+    ns = moments.tz_localize(None).to_numpy("datetime64[ns]").view(np.int64)
+    return Times(ns, _format_time(int(ns.min())) + (" UTC" if has_zone else ""))
+
+
+def of_texts(
+    cells: Iterable[Cell], form: re.Pattern[str], name: str, refuse: Callable[[int, str], None]
+) -> Times:
+    """Convert the timestamp of one of the FORMS in each cell. `refuse` is called for a cell without one."""
     dates: dict[tuple[str | None, ...], int] = {}
     first_cells: list[Cell] = []  # the first cell with each date
     zones: dict[str | None, tuple[int, int]] = {}  # zone -> offset, first line
     lines, places, clocks, offsets = array("q"), array("q"), array("q"), array("q")
     has_seconds, groups = False, {}
-    for line, match in matches:
-        groups = match.groupdict()
+    previous = None
+    for line, text in cells:
+        if text == previous:  # a log has many lines with the same time
+            for column in (places, clocks, offsets):
+                column.append(column[-1])
+            lines.append(line)
+            continue
+        match = form.search(text)
+        if match is None:
+            refuse(line, text)
+            continue
+        previous, groups = text, match.groupdict()
         place = dates.setdefault((groups.get("year"), groups.get("month"), groups.get("day")), len(dates))
         if place == len(first_cells):
             first_cells.append((line, match[0]))

@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 import distlab as dl
+from distlab._readers import frames
 from distlab._readers.tables import numbers
 
 
@@ -124,3 +125,34 @@ def test_long_cells_and_long_files_take_little_memory() -> None:
     found, *_ = numbers(io.BytesIO(data), "ms", most=100_000)
     assert found.size == 50_000 and tracemalloc.get_traced_memory()[1] < 4e6
     tracemalloc.stop()
+
+
+@pytest.mark.parametrize("cells", [["NA", "007", "7"], ["7", "007", "7.0"], ["true", "TRUE", "null"]])
+def test_pandas_changes_no_text(cells: list[str], monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(frames, "CHUNK_CELLS", 2)  # so that pandas meets numbers without the texts above them
+    text = "key,size\n" + "".join(f"{cell},1\n" for cell in cells * 2)
+    assert dl.table(text).columns["key"] == cells * 2
+    assert dl.read_requests(text).columns["key"].tolist() == [0, 1, 2] * 2
+    assert dl.read_requests("\n".join(cells * 2)).columns["key"].tolist() == [0, 1, 2] * 2
+
+
+@pytest.mark.parametrize(
+    ("row", "message"),
+    [
+        ("9", "the row has 1 cell"),
+        ("a,1,2", "the row has 3 cells"),
+        ("a,5\0", "'5.*x00' is not a finite number"),
+        ("a,true", "'true' is not a finite number"),
+        ("a,1e999", "'1e999' is not a finite number"),
+    ],
+)
+def test_damage_is_named_by_its_line_in_any_block(
+    row: str, message: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(frames, "MEASURED_BYTES", 16)
+    with pytest.raises(ValueError, match=f"line 62: {message}"):
+        column("key,ms\n" + '"a,\n""b""",1\n\n' * 20 + f"{row}\na,1\n")
+
+
+def test_a_log_may_end_within_a_quoted_cell() -> None:
+    assert column('ms,agent\n5,"curl"\n7,"Mozi') == [5, 7]

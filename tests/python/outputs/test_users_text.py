@@ -43,8 +43,7 @@ def test_the_readers_of_tables_give_the_texts_back(capsys, tmp_path):
 
 
 def read_cells(path, name):
-    with path.open() as stream:
-        yield from (text for _, text in TableReader(stream, "t.csv", "ms", None).cells({"name": name}))
+    return TableReader(path.read_text(), "t.csv", "ms", None).select({"name": name}, ".").astype(str)
 
 
 def test_a_frame_differs_from_pandas_only_in_its_formulas(tmp_path):

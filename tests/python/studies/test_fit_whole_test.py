@@ -320,8 +320,8 @@ def test_a_row_takes_at_most_a_hundred_bytes(write, monkeypatch, tmp_path):
     path = tmp_path / "test.csv"
     path.write_text(write([request._replace(user=k) for k, request in enumerate(requests)]))
     whole = understood(path).steps
-    monkeypatch.setattr(cells, "BLOCK_ROWS", 500)
-    monkeypatch.setattr(k6, "BLOCK", 2**14)
+    monkeypatch.setattr(cells, "BLOCK", 2**15)
+    monkeypatch.setattr(k6, "BLOCK", 2**17)
     tracemalloc.start()
     try:
         in_blocks = understood(path).steps

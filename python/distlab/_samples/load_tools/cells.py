@@ -1,151 +1,180 @@
 """Read selected columns of a long table with known titles, even if a spreadsheet has saved it again.
 
-A string in a Python list takes 60 bytes or more. To save memory, cells are kept in compressed blocks, and a
-column is converted one block at a time.
+A string in a Python list takes 60 bytes or more. To save memory, a table is read in blocks, of which only the
+numbers and the compressed distinct texts are kept.
 """
 
 from __future__ import annotations
 
-import csv
-import itertools
 import marshal
-import re
 import zlib
-from array import array
-from collections.abc import Callable, Iterable, Iterator, Sequence
-from datetime import UTC, datetime
+from collections.abc import Callable, Collection, Iterable, Iterator
+from typing import TYPE_CHECKING, TextIO
 
 import numpy as np
 
 from distlab._base.aliases import Array
 from distlab._base.checks import short
-from distlab._readers import amounts
+from distlab._readers import amounts, frames
 from distlab._readers.header import Header
+from distlab._readers.tables import Typed
 from distlab._samples import timestamps
 
+if TYPE_CHECKING:
+    from pandas import DataFrame, Series
+
 ROWS_MAX = 20_000_000
-BLOCK_ROWS = 20_000
-SHEET_BLOCKS = 53  # blocks parsed together to infer the decimal sign; enough for a full spreadsheet
+BLOCK = 2**22  # characters
+CUT_ROW_MAX = 2**17  # characters; a longer last row with an open quotation mark has swallowed other rows
 NUMBER_MAX = 1e19  # largest accepted number; large enough for nanoseconds since 1970
 CUT_OFF = "The last line is incomplete, and is left out."
 
 
-def rows_of(lines: Iterable[str], top: Header, name: str) -> Iterator[tuple[int, list[str]]]:
-    """Parse CSV lines, and yield (number of the row's last line, cells) for each row."""
-    reader = csv.reader(lines, delimiter=top.separator, skipinitialspace=True)
-    try:
-        for row in reader:
-            yield reader.line_num, row
-    except csv.Error as error:
-        raise ValueError(f"{name}: {error}; is a quotation mark missing?") from None
+def read(stream: TextIO, name: str, top: Header, wanted: Iterable[str], numbers: Collection[str]) -> Cells:
+    """Read the `wanted` columns of a CSV file. Those in `numbers` are expected to have numbers."""
+    return of_blocks(_split_blocks(stream, top.separator, name), name, top, wanted, numbers)
+
+
+def _split_blocks(stream: TextIO, separator: str, name: str) -> Iterator[frames.Rows]:
+    """Yield the rows in blocks. A block that ends within a quoted cell leaves that row to the next."""
+    line, rest = 1, ""
+    while text := stream.read(BLOCK) + stream.readline(BLOCK):
+        rows = frames.Rows(rest + text, separator, Typed, line)
+        last = rows.text(len(rows.lines) - 1)
+        rest = last if rows.is_cut else ""
+        line = rows.lines[-1] + (0 if rows.is_cut else last.count("\n"))
+        if len(rest) > frames.FIELD_MAX:
+            break
+        yield rows
+    if len(rest) > CUT_ROW_MAX:
+        raise ValueError(f"{name}: line {line}: the row does not end; is a quotation mark missing?")
+
+
+def of_blocks(
+    blocks: Iterable[frames.Rows], name: str, top: Header, wanted: Iterable[str], numbers: Collection[str]
+) -> Cells:
+    """Do the same as `read` for blocks of rows. An incomplete last line, as of a killed test, is dropped."""
+    table = Cells(name, top.separator == ";")
+    keys = {top.keys.index(key): key for key in wanted if key in top.keys}
+    # With another separator, only the whole column shows whether the point in 1.250 separates thousands.
+    texts = [place for place, key in keys.items() if key not in numbers or top.separator != ","]
+    first, width, short_line, is_cut = min(keys), len(top.cells), 0, False
+    for rows in blocks:
+        is_data, is_cut = rows.lines > top.line, rows.is_cut
+        is_data[-1] &= not is_cut
+        is_suspect = rows.is_unusual | (rows.widths != width) | rows.find([top.cells[first]])
+        for k in np.flatnonzero(is_data & is_suspect).tolist():
+            (row,) = rows.split([k])
+            if not any(row) or row[first : first + 1] == [top.cells[first]]:
+                is_data[k] = False
+            elif short_line or any(row[width:]):
+                raise _width_error(name, short_line or rows.lines[k], width)
+            elif len(row) <= max(keys):
+                is_data[k], short_line = False, rows.lines[k]
+        if short_line and (rows.lines[is_data] > short_line).any():
+            raise _width_error(name, short_line, width)
+        table.append(rows.frame(is_data, width, texts, keys).rename(columns=keys))
+    table.notes = [CUT_OFF] if short_line or is_cut else []
+    return table.finish()
+
+
+def _width_error(name: str, line: int, width: int) -> ValueError:
+    return ValueError(f"{name}: line {line}: expected {width} cells, as in the header")
+
+
+def _compact(numbers: Array) -> Array:
+    """Return a copy of an array. Counts get the smallest type that holds them."""
+    are_counts = numbers.dtype.kind == "i" and numbers.min() >= 0
+    return numbers.astype(np.min_scalar_type(numbers.max()) if are_counts else float)
 
 
 class Cells:
-    """The texts of selected columns of a table.
+    """Selected columns of a table. Append its blocks, and call `finish` before any other method."""
 
-    An incomplete last line, as from a killed test, is dropped.
-    """
+    def __init__(self, name: str, semicolons: bool = False) -> None:
+        self.name, self._semicolons = name, semicolons
+        self.keys: list[str] = []
+        self.notes: list[str] = []
+        self._size = 0
+        self._lines: list[Array] = []
+        # For each block, a column has its numbers, or the position of each row's text among the packed texts.
+        self._blocks: dict[str, list[tuple[Array, bytes | None]]] = {}
 
-    def __init__(
-        self, name: str, top: Header, rows: Iterable[tuple[int, Sequence[str]]], wanted: Iterable[str]
-    ) -> None:
-        self.name, self._semicolons = name, top.separator == ";"
-        places = {key: top.keys.index(key) for key in wanted if key in top.keys}
-        self._blocks: dict[str, list[bytes]] = {key: [] for key in places}
-        self.keys = list(places)
-        self.lines = array("I")
-        pending: dict[str, list[str]] = {key: [] for key in places}
-        adders = [(pending[key].append, k) for key, k in places.items()]
-        first, last, width, short_line = min(places.values()), max(places.values()), len(top.cells), 0
-        for line, row in rows:
-            if line <= top.line or not any(row) or (len(row) > first and row[first] == top.cells[first]):
-                continue
-            if short_line or (len(row) > width and any(row[width:])):
-                raise ValueError(
-                    f"{name}: line {short_line or line}: expected {width} cells, as in the header"
-                )
-            if len(row) <= last:
-                short_line = line
-                continue
-            if len(self.lines) == ROWS_MAX:
-                raise ValueError(f"{name}: there are more than {ROWS_MAX} rows; use a part of the test")
-            self.lines.append(line)
-            for add, k in adders:
-                add(row[k])
-            if len(self.lines) % BLOCK_ROWS == 0:
-                self._store(pending)
-        self._store(pending)
-        self.notes = [CUT_OFF] if short_line else []
-        if not self.lines:
-            raise ValueError(f"{name}: there are no rows with requests")
-
-    def _store(self, pending: dict[str, list[str]]) -> None:
-        """Compress the pending texts of each column into a block, and empty their lists."""
-        for key, texts in pending.items():
-            if texts:
-                self._blocks[key].append(zlib.compress(marshal.dumps(texts, 2), 1))
-                texts.clear()
-
-    def _each_block(self, key: str) -> Iterator[tuple[slice, list[str]]]:
-        """Yield (row slice, texts) for each block of a column. A missing column yields blank texts."""
-        for number, first in enumerate(range(0, len(self.lines), BLOCK_ROWS)):
-            rows = slice(first, min(first + BLOCK_ROWS, len(self.lines)))
-            if key in self._blocks:
-                yield rows, marshal.loads(zlib.decompress(self._blocks[key][number]))
+    def append(self, frame: DataFrame) -> Cells:
+        """Add a block of rows, and return the table."""
+        self._size += len(frame)
+        if self._size > ROWS_MAX:
+            raise ValueError(f"{self.name}: there are more than {ROWS_MAX} rows; use a part of the test")
+        if frame.empty:
+            return self
+        self._lines.append(frame.index.to_numpy(np.uint32))
+        for key, column in frame.items():
+            blocks = self._blocks.setdefault(str(key), [])
+            if frames.has_numbers(column):
+                blocks.append((_compact(column.to_numpy()), None))
             else:
-                yield rows, [""] * (rows.stop - first)
+                codes, texts = column.factorize()
+                packed = zlib.compress(marshal.dumps([text.strip() for text in texts.tolist()], 2), 1)
+                blocks.append((_compact(codes), packed))
+        return self
+
+    def finish(self) -> Cells:
+        """Set `lines` and `keys`, and return the table."""
+        if not self._size:
+            raise ValueError(f"{self.name}: there are no rows with requests")
+        self.lines, self.keys = np.concatenate(self._lines), list(self._blocks)
+        self._lines = np.split(self.lines, np.cumsum([len(lines) for lines in self._lines])[:-1])
+        return self
+
+    def _each_block(self, key: str) -> Iterator[tuple[Array, list[str]]]:
+        """Yield, for each block, the position of each row's text among the distinct texts, and these."""
+        for codes, packed in self._blocks[key]:
+            if packed is None:
+                numbers, codes = np.unique(codes, return_inverse=True)
+                yield codes, [repr(number).removesuffix(".0") for number in numbers.tolist()]
+            else:
+                yield codes, marshal.loads(zlib.decompress(packed))
+
+    def _each_column(self, key: str) -> Iterator[Series]:
+        for lines, (codes, texts) in zip(self._lines, self._each_block(key), strict=True):
+            yield frames.column_of(lines.tolist(), np.array(texts, object)[codes])
 
     def texts(self, key: str) -> list[str]:
         """All texts of a column. This takes much memory, so it is for short tables."""
-        return [text for _, texts in self._each_block(key) for text in texts]
+        return list(self.convert(key, str, object))
 
     def convert(self, key: str, function: Callable[[str], object], dtype: type) -> Array:
-        """Apply a function to each stripped text of a column, once per distinct text in a block."""
-        results: Array = np.empty(len(self.lines), dtype)
-        for rows, texts in self._each_block(key):
-            by_text = {text: function(text.strip()) for text in set(texts)}
-            results[rows] = np.fromiter(map(by_text.__getitem__, texts), dtype, len(texts))
-        return results
-
-    def _parse(self, key: str, parser: Callable[[str], float]) -> Array:
-        """The number that a parser makes of each text of a column."""
-        numbers = np.empty(len(self.lines))
-        for rows, texts in self._each_block(key):
-            numbers[rows] = np.fromiter(map(parser, texts), float, len(texts))
-        return numbers
+        """Apply a function to each text of a column, once per distinct text. A missing column is blank."""
+        if key not in self._blocks:
+            return np.full(self._size, function(""), dtype)
+        blocks = self._each_block(key)
+        return np.concatenate([np.array([*map(function, texts)], dtype)[codes] for codes, texts in blocks])
 
     def numbers(self, key: str, blanks: bool = False) -> Array:
         """Parse a column of non-negative numbers. With `blanks`, blank cells are NaN instead of an error."""
-        try:
-            numbers = self._parse(key, float)
-        except ValueError:
-            numbers = self._parse_amounts(key)
+        if key in self._blocks and all(packed is None for _, packed in self._blocks[key]):
+            numbers = np.concatenate([numbers for numbers, _ in self._blocks[key]], dtype=float)
+        else:
+            try:
+                numbers = self.convert(key, float, float)
+            except ValueError:
+                numbers = self._parse_amounts(key)
         is_wrong = (numbers < 0) | (numbers > NUMBER_MAX) | (np.isnan(numbers) & (not blanks))
         if is_wrong.any():
             row = int(is_wrong.argmax())
-            text = next(texts[row - rows.start] for rows, texts in self._each_block(key) if row < rows.stop)
             raise ValueError(
                 f"{self.name}: line {self.lines[row]}: expected a number of at least 0 for {key}, "
-                f"got {short(text)}"
+                f"got {short(self.convert(key, str, object)[row])}"
             )
         return numbers
 
     def _parse_amounts(self, key: str) -> Array:
-        """Parse a column with spreadsheet number formats.
-
-        A blank gives NaN; a number with a unit gives -1.
-        """
-        numbers = np.empty(len(self.lines))
-        blocks = self._each_block(key)
-        first = 0
-        while texts := [text for _, block in itertools.islice(blocks, SHEET_BLOCKS) for text in block]:
-            rows = slice(first, first + len(texts))
-            where = (self.name, "line")
-            part, with_units = amounts.of_cells(texts, self.lines[rows], key, where, None, self._semicolons)
-            part[list(with_units)] = -1
-            numbers[rows] = part
-            first = rows.stop
-        return numbers
+        """Parse a column with spreadsheet number formats. A blank gives NaN, and a number with a unit -1."""
+        codes, cells = frames.distinct(frames.column_of(self.lines.tolist(), self.texts(key)))
+        lines, texts = zip(*cells, strict=True)
+        numbers, with_units = amounts.of_cells(texts, lines, key, (self.name, "line"), None, self._semicolons)
+        numbers[list(with_units)] = -1
+        return np.asarray(numbers[codes])
 
     def codes(self, key: str) -> Array:
         """Return an integer code for each row's text in a column: from 0, in no particular order.
@@ -164,27 +193,25 @@ class Cells:
         place_of_row = self.convert(key, lambda text: places.get(text.lower(), -1), np.int8)
         return [place_of_row == place for place in places.values()]
 
-    def seconds(self, key: str) -> Array:
-        """A column of dates, or of times since 1970 in any unit, as seconds from the earliest."""
-        form = timestamps.form_of(next(self._each_block(key))[1][:50])
+    def pop_seconds(self, key: str) -> Array:
+        """Remove a column of dates, or of times since 1970 in any unit; return seconds from the earliest."""
+        ns = self._nanoseconds(key)
+        del self._blocks[key]
+        return np.asarray((ns - ns.min()) / timestamps.NS)
+
+    def _nanoseconds(self, key: str) -> Array:
+        codes, packed = self._blocks[key][0]
+        head = codes[:50] if packed is None else next(self._each_column(key)).iloc[:50]
+        form = timestamps.form_of(list(map(str, head.tolist())))
         if form is None:
-            return timestamps.of_numbers(self.numbers(key), self.name, None).ns / timestamps.NS
-        try:
-            seconds = self._parse(key, _parse_iso_time)
-        except ValueError:
-            seconds = timestamps.of_matches(self._match_times(key, form), self.name).ns / timestamps.NS
-        return np.asarray(seconds - seconds.min())
+            return timestamps.of_numbers(self.numbers(key), self.name, None).ns
 
-    def _match_times(self, key: str, form: re.Pattern[str]) -> Iterator[tuple[int, re.Match[str]]]:
-        """The line of each row, and the match of its timestamp."""
-        for rows, texts in self._each_block(key):
-            for line, text in timestamps.with_halves_behind(list(zip(self.lines[rows], texts, strict=True))):
-                if not (match := form.search(text)):
-                    raise ValueError(f"{self.name}: line {line}: {short(text)} is not a timestamp") from None
-                yield line, match
+        def refuse(line: int, text: str) -> None:
+            raise ValueError(f"{self.name}: line {line}: {short(text)} is not a timestamp")
 
-
-def _parse_iso_time(text: str) -> float:
-    """Seconds since 1970. A time without a zone is in UTC."""
-    moment = datetime.fromisoformat(text)
-    return (moment if moment.tzinfo else moment.replace(tzinfo=UTC)).timestamp()
+        blocks = [timestamps.of_iso(column) for column in self._each_column(key)]
+        if all(blocks):
+            return np.concatenate([times.ns for times in blocks if times])
+        columns = map(timestamps.with_halves_behind, self._each_column(key))
+        cells = (cell for column in columns for cell in column.items())
+        return timestamps.of_texts(cells, form, self.name, refuse).ns

@@ -26,9 +26,9 @@ STUCK_CYCLES = 10  # a thread is stuck if it is silent for this many times the m
 
 def read(stream: TextIO, name: str, top: Header) -> Timeline:
     """Read a JMeter results file into a timeline of requests and thread counts."""
-    table = Cells(name, top, cells.rows_of(stream, top, name), TITLES)
+    table = cells.read(stream, name, top, TITLES, numbers=("timestamp", "elapsed", "allthreads"))
     notes = ["The latency is 'elapsed', of all labels together."]
-    start = table.seconds("timestamp")
+    start = table.pop_seconds("timestamp")
     thread = table.codes("threadname")
     is_request = _single_request_mask(table, thread, notes)
     start = start[is_request]

@@ -19,7 +19,9 @@ import numpy as np
 
 from distlab._base.aliases import Array
 from distlab._base.checks import warn
+from distlab._readers import frames
 from distlab._readers.header import Header
+from distlab._readers.tables import Typed
 from distlab._samples.load_tools import cells, timeline
 from distlab._samples.load_tools.cells import Cells
 from distlab._samples.load_tools.timeline import Timeline
@@ -116,19 +118,32 @@ class Picker:
 
     def _pick_with_regex(self) -> Iterator[Lines]:
         wanted = re.compile(rf"(?<![\w/])({'|'.join((ITERATIONS, *METRICS))})\b", re.IGNORECASE)
-        for number, line in enumerate(self.stream, 1):
-            if match := wanted.search(line):
-                self.iterations += match[1] == ITERATIONS
-                yield [number], [line]
-            elif DURATION in line:
-                self._add_durations(line.lstrip().encode(errors="replace"))
+        lines_read = 0
+        while lines := self.stream.readlines(BLOCK):
+            picked = {}
+            for number, line in enumerate(lines, lines_read + 1):
+                if match := wanted.search(line):
+                    self.iterations += match[1] == ITERATIONS
+                    picked[number] = line.removesuffix("\n")
+                elif DURATION in line:
+                    self._add_durations(line.lstrip().encode(errors="replace"))
+            yield list(picked), list(picked.values())
+            lines_read += len(lines)
 
 
 def of_csv(stream: TextIO, name: str, top: Header, head: str) -> Timeline:
     """Read k6's CSV output into a timeline."""
     picker = Picker(stream, "%s," if re.match(r"metric_name,timestamp.*\n[a-z_]+,\d", head) else None)
-    rows = ((numbers[k - 1], row) for numbers, lines in picker for k, row in cells.rows_of(lines, top, name))
-    return _build_timeline(Cells(name, top, rows, TITLES), "k6's CSV", picker)
+    table = cells.of_blocks(_csv_blocks(picker, top.separator), name, top, TITLES, numbers=TITLES[1:3])
+    return _build_timeline(table, "k6's CSV", picker)
+
+
+def _csv_blocks(picker: Picker, separator: str) -> Iterator[frames.Rows]:
+    for numbers, lines in picker:
+        if lines:
+            rows = frames.Rows("\n".join(lines), separator, Typed, first_line=0)
+            rows.lines = np.array(numbers)[rows.lines]
+            yield rows
 
 
 def of_json(stream: TextIO, name: str, head: str) -> Timeline:
@@ -137,35 +152,36 @@ def of_json(stream: TextIO, name: str, head: str) -> Timeline:
         picker = Picker(stream, '{"metric":"%s"')
     else:
         picker = Picker(stream, '"metric":"%s"}' if '}},"metric":"' in head else None, at_end=True)
-    return _build_timeline(
-        Cells(name, Header(",", 0, [*TITLES]), _json_rows(picker, name), TITLES), "k6's JSON", picker
-    )
-
-
-def _json_rows(picker: Picker, name: str) -> Iterator[tuple[int, Sequence[str]]]:
+    table = Cells(name)
     for numbers, lines in picker:
-        for number, line in zip(numbers, lines, strict=True):
-            if match := POINT.match(line):
-                expected = "false" if '"expected_response":"false"' in line else ""
-                scenario = SCENARIO.search(line, match.end())
-                yield number, (*match.groups(), expected, scenario[1] if scenario else "")
-                continue
-            try:
-                point = json.loads(line)
-                if point["type"] == "Point":
-                    data = point["data"]
-                    tags = [(data.get("tags") or {}).get(key, "") for key in TITLES[3:]]
-                    yield (
-                        number,
-                        [str(value) for value in (point["metric"], data["time"], data["value"], *tags)],
-                    )
-            except (ValueError, KeyError, TypeError, AttributeError, RecursionError):
-                raise ValueError(f"{name}: line {number}: expected a point of k6 in JSON") from None
+        frame = frames.of_rows(_json_rows(numbers, lines, name), range(len(TITLES)))
+        table.append(frame.set_axis(TITLES, axis="columns"))
+    return _build_timeline(table.finish(), "k6's JSON", picker)
+
+
+def _json_rows(numbers: list[int], lines: list[str], name: str) -> Iterator[tuple[int, Sequence[str]]]:
+    for number, line in zip(numbers, lines, strict=True):
+        if match := POINT.match(line):
+            expected = "false" if '"expected_response":"false"' in line else ""
+            scenario = SCENARIO.search(line, match.end())
+            yield number, (*match.groups(), expected, scenario[1] if scenario else "")
+            continue
+        try:
+            point = json.loads(line)
+            if point["type"] == "Point":
+                data = point["data"]
+                tags = [(data.get("tags") or {}).get(key, "") for key in TITLES[3:]]
+                yield (
+                    number,
+                    [str(value) for value in (point["metric"], data["time"], data["value"], *tags)],
+                )
+        except (ValueError, KeyError, TypeError, AttributeError, RecursionError):
+            raise ValueError(f"{name}: line {number}: expected a point of k6 in JSON") from None
 
 
 def _build_timeline(table: Cells, kind: str, picker: Picker) -> Timeline:
     http, grpc, vus, vus_max, dropped = table.equal("metric_name", *METRICS)
-    time, value, is_request = table.seconds("timestamp"), table.numbers("metric_value"), http | grpc
+    time, value, is_request = table.pop_seconds("timestamp"), table.numbers("metric_value"), http | grpc
     if not is_request.any():
         raise ValueError(f"{table.name}: this is {kind}, but it has no rows of {METRICS[0]} or {METRICS[1]}")
     is_setup = is_request & table.equal("scenario", "")[0]

@@ -12,7 +12,6 @@ import numpy as np
 
 from distlab._readers.header import Header
 from distlab._samples.load_tools import cells
-from distlab._samples.load_tools.cells import Cells
 from distlab._samples.load_tools.timeline import MEAN, QUANTILES, Timeline, ratio
 
 TITLES = ("timestamp", "user count", "total request count", "total average response time")
@@ -24,11 +23,11 @@ WINDOW = 10.0  # seconds that the percentiles cover in a full history
 def read(stream: TextIO, name: str, top: Header) -> Timeline:
     """Read the aggregated rows of Locust's history into a timeline."""
     wanted = (*TITLES, FAILURES, "name", "100%", *PERCENTILES.values())
-    table = Cells(name, top, cells.rows_of(stream, top, name), wanted)
+    table = cells.read(stream, name, top, wanted, numbers=(*TITLES, FAILURES))
     rows = np.flatnonzero(np.logical_or(*table.equal("name", "aggregated", "")))
     # A full history also has a row per endpoint at each time.
     is_full_history = len(table.lines) > 1.5 * len(rows)
-    time, first = np.unique(table.seconds("timestamp")[rows], return_index=True)
+    time, first = np.unique(table.pop_seconds("timestamp")[rows], return_index=True)
     if len(time) < 2:
         raise ValueError(f"{name}: this is Locust's history, but it has fewer than two rows 'Aggregated'")
     rows = rows[first]

@@ -9,8 +9,7 @@ import numpy as np
 
 from distlab._base.aliases import Array
 from distlab._base.checks import warn
-from distlab._readers import amounts, sheet
-from distlab._readers.header import Header
+from distlab._readers import amounts, frames, sheet
 from distlab._samples import prometheus, ranges
 from distlab._samples.exposition import Exposition
 from distlab._samples.load_tools.cells import Cells
@@ -121,8 +120,8 @@ def of_panel(source: Any) -> Timeline | None:
                 "mean latency, with units in their cells or titles: 'rate (1/s)', 'mean (ms)'"
             )
         return None
-    times = zip(table.lines, ([str(cell)] for cell in table.columns[0]), strict=True)
-    end = Cells(table.name, Header(",", 0, ["time"]), times, ["time"]).seconds("time")
+    times = frames.column_of(table.lines, map(str, table.columns[0])).to_frame("time")
+    end = Cells(table.name).append(times).finish().pop_seconds("time")
     (load, rate), (latency, mean) = columns_by_unit["1/s"][0], columns_by_unit["s"][0]
     test = of_rows(table.name, end, rate, None, {MEAN: mean})
     test.notes += [f"Only the columns {load!r} and {latency!r} are used."]

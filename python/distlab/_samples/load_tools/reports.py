@@ -9,6 +9,7 @@ import numpy as np
 
 from distlab._base.checks import warn
 from distlab._base.units import TIME_UNITS
+from distlab._readers import frames
 from distlab._readers.header import Header
 from distlab._readers.sheet import Sheet
 from distlab._samples.load_tools import cells
@@ -131,16 +132,16 @@ def of_endpoints(stream: TextIO, name: str, top: Header, kind: str) -> Runs:
     their durations fit into the total's, they ran one after another, and the rows are kept.
     """
     label, count, rate, total_label = ENDPOINTS[kind]
-    table = Cells(name, top, cells.rows_of(stream, top, name), filter(None, top.keys))
+    table = cells.read(stream, name, top, filter(None, top.keys), numbers=())
     counts = table.numbers(count)
     if not counts.any():
         raise ValueError(f"{name}: this is {kind} of a test without requests; run the test again")
     columns = {key: table.texts(key) for key in table.keys}
     columns[rate] = [text.removesuffix("/sec") for text in columns[rate]]
     titles = [top.cells[top.keys.index(key)].replace("/S", "/s") for key in columns]
-    sheet = Sheet(name, titles, [*columns.values()], list(table.lines), f"table, {kind}")
-    rate_rows = zip(table.lines, ([text] for text in columns[rate]), strict=True)
-    rates = Cells(name, Header(top.separator, 0, [rate]), rate_rows, [rate]).numbers(rate)
+    sheet = Sheet(name, titles, [*columns.values()], table.lines.tolist(), f"table, {kind}")
+    rate_frame = frames.column_of(sheet.lines, columns[rate]).to_frame(rate)
+    rates = Cells(name, top.separator == ";").append(rate_frame).finish().numbers(rate)
     total = table.equal(label, total_label)[0]
     # The total row may have another label: test whether the last row is the sum.
     if not total.any() and len(counts) > 2:

@@ -13,7 +13,7 @@ from distlab._base import notices, units
 from distlab._base.aliases import Array
 from distlab._base.checks import short
 from distlab._base.vocabulary import PARAMETERS, synonym
-from distlab._readers import amounts
+from distlab._readers import amounts, frames
 from distlab._samples import timestamps
 from distlab._samples.load_test import REPEAT
 from distlab._studies.fit import scale, series
@@ -180,20 +180,17 @@ def read_times(table: Labelled, k: int) -> tuple[Array, bool]:
     cells = sheet.columns[k]
     if isinstance(cells, np.ndarray) and cells.dtype.kind == "M":
         return (cells - cells.min()) / np.timedelta64(1, "s"), True
-    texts = timestamps.with_halves_behind(list(zip(sheet.lines, map(str, cells), strict=True)))
+    texts = timestamps.with_halves_behind(frames.column_of(sheet.lines, map(str, cells)))
     is_span = isinstance(cells[0], np.timedelta64) or hasattr(cells[0], "total_seconds")
-    if not is_span and (
-        form := timestamps.form_of([text for _, text in texts[:50]]) or _match_time_of_day(texts)
-    ):
-        matches = [(line, form.search(text), text) for line, text in texts]
-        for line, _, text in (entry for entry in matches if not entry[1]):
+    if all(map(timestamps.DATE.fullmatch, texts)):
+        texts += " 00:00"
+    head = texts.iloc[:50].tolist()
+    if not is_span and (form := timestamps.form_of(head) or _match_time_of_day(head[0])):
+
+        def refuse(line: int, text: str) -> None:
             raise ValueError(f"{sheet.name}: {sheet.noun} {line}: expected a timestamp, got {short(text)}")
-        ns = timestamps.of_matches(((line, match) for line, match, _ in matches if match), sheet.name).ns
-        return (ns - ns.min()) / timestamps.NS, True
-    if not is_span and all(timestamps.DATE.fullmatch(text) for _, text in texts):
-        form = timestamps.form_of([f"{texts[0][1]} 00:00"])
-        days = ((line, form and form.search(f"{text} 00:00")) for line, text in texts)
-        ns = timestamps.of_matches(((line, match) for line, match in days if match), sheet.name).ns
+
+        ns = timestamps.of_texts(texts.items(), form, sheet.name, refuse).ns
         return (ns - ns.min()) / timestamps.NS, True
     numbers, cell_units = table.amounts(k)
     if not cell_units and not unit and numbers.min() > EPOCH:
@@ -210,8 +207,8 @@ def read_times(table: Labelled, k: int) -> tuple[Array, bool]:
     return (np.round(seconds - seconds.min(), 3), True) if seconds.min() > EPOCH else (seconds, False)
 
 
-def _match_time_of_day(texts: Sequence[tuple[int, str]]) -> Any:
-    return timestamps.TIME_OF_DAY if timestamps.TIME_OF_DAY.fullmatch(texts[0][1]) else None
+def _match_time_of_day(text: str) -> Any:
+    return timestamps.TIME_OF_DAY if timestamps.TIME_OF_DAY.fullmatch(text) else None
 
 
 def _read_clock(table: Labelled, k: int, intervals: bool) -> Clock:
