@@ -233,6 +233,13 @@ def apply(column: Series, function: Callable[[str], object], dtype: type = bool)
     return np.asarray(np.array([function(text) for _, text in cells], dtype)[codes])
 
 
+def rewrite(column: Series, function: Callable[[str], str]) -> Series:
+    """Return a column with each text replaced by what a function makes of it."""
+    import pandas as pd
+
+    return pd.Series(apply(column, function, object), column.index, object)
+
+
 def _encode(text: str) -> bytes:
     """Return a text as UTF-8 with a last line end. NUL is spelled out, because pandas ends a cell at it."""
     data = text.encode(errors="backslashreplace").replace(b"\0", rb"\x00")

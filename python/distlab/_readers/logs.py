@@ -271,7 +271,7 @@ class Log:
             for line, _ in self._find_comments(text):
                 self.leave(line, "with a comment")
                 is_key[line - 1] = False
-        frame = keys[is_key].iloc[int(titled) :].to_frame(0)
+        frame = (keys if is_key.all() else keys[is_key]).iloc[int(titled) :].to_frame(0)
         self.kind, self.names = "one key a line", ["key"]
         self.sample = frame.head(HEAD_LINES).to_numpy().tolist()
         self._frame = lambda texts, numbers: frame

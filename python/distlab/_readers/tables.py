@@ -181,7 +181,7 @@ def _ends_with_total(values: np.ndarray) -> bool:
     with np.errstate(over="ignore", invalid="ignore"):
         nonzero_count, total = np.count_nonzero(values[:-1]), values[:-1].sum()
     can_be_chance = abs(total) < 100 and bool((values == values.round()).all())
-    return nonzero_count >= 5 and math.isclose(values[-1], total) and not can_be_chance
+    return int(nonzero_count) >= 5 and math.isclose(values[-1], total) and not can_be_chance
 
 
 class TableReader:
@@ -238,9 +238,10 @@ class TableReader:
             self._is_data[k] = self._has_content(k)
         if self.has_summaries:
             kept = np.flatnonzero(self._is_data)
-            row = lru_cache(data_rows.COMPARED_ROWS_MAX + data_rows.BLOCK_ROWS)(lambda k: self._row(kept[k]))
+            cached = lru_cache(data_rows.COMPARED_ROWS_MAX + data_rows.BLOCK_ROWS)
+            row = cached(lambda k: self._row(int(kept[k])))
             self._is_data[kept] = self.sieve.sift(len(kept), row, np.flatnonzero(is_suspect[kept]).tolist())
-        for k in () if self.ragged else np.flatnonzero(self._is_data & (rows.widths != width)):
+        for k in () if self.ragged else np.flatnonzero(self._is_data & (rows.widths != width)).tolist():
             self._check_width(*self._row(k))
 
     def frame(self, texts: Collection[int], numbers: Collection[int] = (), decimal: str = ".") -> DataFrame:

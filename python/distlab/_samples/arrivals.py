@@ -218,15 +218,15 @@ def _read_unstructured_lines(log: Log, unit: str | None) -> ArrivalTimes:
     if log.mostly(is_duration):
         description = "each line"
     elif log.mostly(NAMED_EPOCH.search):
-        cells = cells.map(lambda text: match[1] if (match := NAMED_EPOCH.search(text)) else "")
+        cells = frames.rewrite(cells, lambda text: _first_group(NAMED_EPOCH.search(text)))
         description = "the epoch in each line"
     elif 2 * len(numbers) >= len(head) and (form is None or are_epochs or unit is not None):
-        cells = cells.map(lambda text: match[1] if (match := LEADING_NUMBER.match(text)) else "")
+        cells = frames.rewrite(cells, lambda text: _first_group(LEADING_NUMBER.match(text)))
         description = "the first number of each line"
     elif form is None:
         raise ValueError(f"{log.name}: line {cells.index[0]}: there is no time in {short(head[0])}")
     elif form is timestamps.CLOCK and log.mostly(timestamps.DATE.search):
-        cells = cells.map(_find_date_and_time)
+        cells = frames.rewrite(cells, _find_date_and_time)
         description = "the first date and time of each line"
     else:
         description = "the first timestamp of each line"
@@ -246,6 +246,10 @@ def _read_unstructured_lines(log: Log, unit: str | None) -> ArrivalTimes:
         if unit is None:
             raise ValueError(f"{log.name}: if {description} is its time, confirm that by giving its unit")
     return times, None, {"time": description}
+
+
+def _first_group(match: re.Match[str] | None) -> str:
+    return match[1] if match else ""
 
 
 def _find_date_and_time(text: str) -> str:

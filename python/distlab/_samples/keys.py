@@ -98,9 +98,9 @@ class Keys:
         place = self.parts[0]
         methods = None if self.method is None else frame[self.method]
         if self.lined:
-            methods = None if self.any_method else frame[place].map(lambda text: _split_request(text)[0])
-            frame = frame.copy()
-            frame[place] = frame[place].map(lambda text: _split_request(text)[1])
+            requests, frame = frame[place], frame.copy()
+            frame[place] = frames.rewrite(requests, lambda text: _split_request(text)[1])
+            methods = None if self.any_method else frames.rewrite(requests, lambda t: _split_request(t)[0])
         has_key = (frame[place] != "").to_numpy() | (len(self.parts) > 1)
         if not has_key.all() and (self.table or self.log.kind == "log"):
             raise ValueError(f"{self.log.name}: line {frame.index[has_key.argmin()]}: the key is empty")
@@ -120,7 +120,7 @@ class Keys:
             parts[0] = paths.where(is_whole, paths + "?" + queries)
         host_count = 1
         if self.host is not None:
-            hosts = frame[self.host].map(lambda text: text.lower().removesuffix(":443").removesuffix(":80"))
+            hosts = frames.rewrite(frame[self.host], _normalise_host)
             parts.append(hosts)
             host_count, self._has_hosts = hosts.nunique(), bool((hosts != "").any())
         self._warn_of_writes(frame)
@@ -148,13 +148,17 @@ class Keys:
         """Warn if a column of hosts that is not part of the key has more values than the key has hosts."""
         if self.other is None:
             return
-        _, hosts = frames.distinct(frame[self.other].str.lower())
+        _, hosts = frames.distinct(frames.rewrite(frame[self.other], str.lower))
         if len(hosts) > host_count:
             other, key = self.log.names[self.other], self.log.names[self.parts[0]]
             warn(
                 f"{self.log.name}: line {hosts[1][0]}: {other!r} has {len(hosts)} values and is not part of "
                 f"the key; if they are sites, give the key {other}+{key}"
             )
+
+
+def _normalise_host(text: str) -> str:
+    return text.lower().removesuffix(":443").removesuffix(":80")
 
 
 def _split_request(text: str) -> tuple[str, str]:

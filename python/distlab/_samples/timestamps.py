@@ -101,7 +101,8 @@ def with_halves_behind(cells: Series) -> Series:
     """Rewrite Korean, Chinese and Japanese AM and PM markers, which precede the time, as a suffix."""
     if not any(map(AM_PM_PREFIX.search, cells.iloc[:50])):
         return cells
-    return cells.map(partial(AM_PM_PREFIX.sub, lambda match: f"{match[2]} {'AM' if match[1] else 'PM'}"))
+    move_half = partial(AM_PM_PREFIX.sub, lambda match: f"{match[2]} {'AM' if match[1] else 'PM'}")
+    return frames.rewrite(cells, move_half)
 
 
 def form_of(texts: Sequence[str]) -> re.Pattern[str] | None:

@@ -156,3 +156,9 @@ def test_damage_is_named_by_its_line_in_any_block(
 
 def test_a_log_may_end_within_a_quoted_cell() -> None:
     assert column('ms,agent\n5,"curl"\n7,"Mozi') == [5, 7]
+
+
+def test_a_key_may_have_any_character_of_json() -> None:
+    urls = [r"\ud800", r"\ud801", r"\u0000a", r"\u0000b", r"\ud800"]
+    text = "".join(f'{{"request": "GET /{url} HTTP/1.1"}}\n' for url in urls)
+    assert dl.read_requests(text).columns["key"].tolist() == [0, 1, 2, 3, 0]
