@@ -14,9 +14,10 @@ import csv
 import io
 import re
 from array import array
+from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from functools import partial
-from itertools import islice
+from itertools import count, islice
 from typing import TYPE_CHECKING, TextIO
 
 import numpy as np
@@ -25,6 +26,7 @@ from distlab._base.aliases import Array
 from distlab._base.files import BLOCK, CHARACTERS_MAX
 
 if TYPE_CHECKING:
+    from numpy.typing import ArrayLike
     from pandas import DataFrame, Series
 
 MEASURED_BYTES = 2**18  # of rows that are measured at a time
@@ -161,18 +163,37 @@ class Rows:
             )
             return pd.concat(chunks).set_axis(self.lines[is_data])
 
-        def is_faithful(place: int, cells: Series) -> bool:
-            if place not in texts and has_numbers(cells):
-                return bool(np.isfinite(cells).all())
-            return pd.api.types.is_string_dtype(cells)
-
         # pandas is much faster where it finds the type itself. If that changes a text, it is read again.
         (first_row,) = self.split([int(is_data.argmax())])
-        verbatim = [k for k, cell in enumerate(first_row) if k in texts and CONVERTED.fullmatch(cell)]
+        converted = [k for k, cell in enumerate(first_row) if k in texts and CONVERTED.fullmatch(cell)]
+        has_plain_integers = bool(converted) and not _has_prefixed_numbers(data, self._separator)
+        verbatim = [k for k in converted if not (has_plain_integers and first_row[k].isdigit())]
         frame = read(verbatim)
-        if changed := [k for k in places if k not in verbatim and not is_faithful(k, frame[k])]:
-            frame = read([*verbatim, *changed])
+        for place in converted:
+            if has_plain_integers and frame[place].dtype.kind == "i":
+                codes, integers = frame[place].factorize()
+                frame[place] = pd.Categorical.from_codes(codes, integers.astype(str))
+        if changed := [k for k in places if k not in verbatim and not _is_faithful(frame[k], k in texts)]:
+            frame = read([*verbatim, *changed, *converted])
         return frame
+
+
+def _has_prefixed_numbers(data: bytes, separator: str) -> bool:
+    """Whether a cell may be an integer that is not written as Python would write it: 007 or +7."""
+    text = np.frombuffer(data, np.uint8)
+    is_edge = (text == ord(separator)) | (text == ord("\n"))
+    is_padded = (text[1:-1] == ord("0")) & (text[2:] >= ord("0")) & ~is_edge[2:]
+    is_signed = (text[1:-1] < ord(".")) & ~is_edge[1:-1]  # or it has a quotation mark or a space
+    return bool((is_edge[:-2] & (is_padded | is_signed)).any())
+
+
+def _is_faithful(column: Series, needs_texts: bool) -> bool:
+    """Whether pandas has kept the texts of a column, or has made finite numbers of them where it may."""
+    import pandas as pd
+
+    if has_numbers(column) and not needs_texts:
+        return bool(np.isfinite(column).all())
+    return bool(pd.api.types.is_string_dtype(column))
 
 
 def read_lines(text: str) -> Series:
@@ -220,11 +241,21 @@ def has_numbers(column: Series) -> bool:
     return column.dtype.kind in "if"
 
 
+def factorize(column: Series) -> tuple[Array, ArrayLike]:
+    """Return each row's position among the distinct cells of a column, and these in order of appearance."""
+    if column.dtype != object:
+        return column.factorize()
+    # pandas 2 takes Python's strings for equal if they differ only after a NUL, or have lone surrogates.
+    numbers: dict[object, int] = defaultdict(count().__next__)
+    codes = np.fromiter(map(numbers.__getitem__, column.to_numpy()), np.intp, len(column))
+    return codes, np.fromiter(numbers, object)
+
+
 def distinct(column: Series) -> tuple[Array, list[tuple[int, str]]]:
     """Return the distinct texts of a column as (first line, text), after each row's position among them."""
-    codes, texts = column.factorize()
+    codes, texts = factorize(column)
     first_rows = np.flatnonzero(np.diff(np.maximum.accumulate(codes), prepend=-1))
-    return codes, list(zip(column.index[first_rows].tolist(), map(str, texts.tolist()), strict=True))
+    return codes, list(zip(column.index[first_rows].tolist(), map(str, np.asarray(texts).tolist()), strict=True))
 
 
 def apply(column: Series, function: Callable[[str], object], dtype: type = bool) -> Array:

@@ -171,7 +171,7 @@ def _number_rows(columns: list[Series]) -> Array:
     """Number the distinct rows of some columns from 0, in order of appearance."""
     import pandas as pd
 
-    numbers = columns[0].factorize()[0].astype(np.int64)
+    numbers = frames.factorize(columns[0])[0].astype(np.int64)
     for column in columns[1:]:
-        numbers = pd.factorize(numbers * len(column) + column.factorize()[0])[0].astype(np.int64)
+        numbers = pd.factorize(numbers * len(column) + frames.factorize(column)[0])[0].astype(np.int64)
     return numbers

@@ -127,8 +127,9 @@ def test_long_cells_and_long_files_take_little_memory() -> None:
     tracemalloc.stop()
 
 
-@pytest.mark.parametrize("cells", [["NA", "007", "7"], ["7", "007", "7.0"], ["true", "TRUE", "null"]])
-def test_pandas_changes_no_text(cells: list[str], monkeypatch: pytest.MonkeyPatch) -> None:
+@pytest.mark.parametrize("keys", ["NA 007 7", "7 007 8", "7 +7 8", "7 7.0 8", "7 0 70", "true TRUE null"])
+def test_pandas_changes_no_text(keys: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    cells = keys.split()
     monkeypatch.setattr(frames, "CHUNK_CELLS", 2)  # so that pandas meets numbers without the texts above them
     text = "key,size\n" + "".join(f"{cell},1\n" for cell in cells * 2)
     assert dl.table(text).columns["key"] == cells * 2
