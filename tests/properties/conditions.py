@@ -54,12 +54,14 @@ DRAWS, SWITCHED = 150, 4  # tries to meet a condition from one setting, and how 
 SILENT = {
     # Whether these act depends on the design. A healthy Raft under a light load does not notice them.
     *(("lab.testbed", name) for name in ("fsync_bytes", "keys", "zipf", "timeout")),
+    ("consensus.paxos", "backoff"),  # nobody starts a higher ballot while the first leader is healthy
     ("consensus.raft", "fsync_bytes"),  # the default load never fills the smallest typical fsync
     ("consensus.raft", "log_backtrack"),  # within one term, both ways go back to the same entry
     ("lab.incident_drill", "noise"),  # it changes the telemetry, but the default triage is right at any noise
     ("links.rpc_ambiguity", "retries"),  # no call fails unless something is lost, slow or down
     ("messaging.queue", "ack"),  # no delivery fails unless something is lost, slow or down
     ("queueing.network", "discipline"),  # it decides whether there is an exact solution, but not its means
+    ("replication.leaderless_quorum_kv", "drop_late_writes"),  # the default disks never make a write late
     ("services.container_pod", "quota_burst"),  # it can act in the run without proxies, which has no metrics
     ("services.graph", "autoscaler"),  # one replica is enough for the default load
     ("transactions.saga", "recovery_limit"),  # it ends only runs that would otherwise go on and on

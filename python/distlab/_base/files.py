@@ -288,14 +288,14 @@ CHECKPOINT = Kind("a checkpoint or another database", (), rb"SQLite format 3\0")
 RESULT = Kind("a saved result", (".npz",), rb"(?s)PK\x03\x04.{26}header\.npy")
 NETCDF = Kind("a netCDF file", (".nc",), rb"\x89HDF")
 PAGE = Kind("a page", (".html", ".htm"), rb"(?i)<!doctype html")
-HISTORY = Kind("a history", (".edn",), rb'\{(:process |"process": )')
+HISTORY = Kind("a history", (".edn",), rb'\{[^\n]*(:process |"process" ?:)')
 JSON = Kind("a JSON file", (".json", ".jsonl"), rb'\{\s*"')
 NOTEBOOK = Kind("a notebook", (".ipynb",), rb'\{\s*"(cells|nbformat)"')
 SHIVIZ = Kind("a log for ShiViz", (".shiviz",), rb"\(\?<timestamp>")
 METRICS = Kind("a file of Prometheus metrics", (".prom",), rb"# HELP ")
 CHECKLIST = Kind("a checklist", (".md",), rb"# Checklist: ")
 KINDS = (CHECKPOINT, RESULT, NETCDF, PAGE, HISTORY, NOTEBOOK, JSON, SHIVIZ, METRICS, CHECKLIST)
-START_BYTES = 64  # that tell the kind of a file
+START_BYTES = 512  # that tell the kind of a file
 MARKED_BYTES = 2**20  # that are searched for the mark of a file that distlab wrote
 
 
@@ -350,7 +350,9 @@ def _check_kind(path: str, kind: Kind) -> None:
     by_content = next((known for known in KINDS if re.match(known.start, start)), None)
     if not start or by_content == kind:
         return
-    if by_content in (None, JSON) and _kind_of_name(path) == kind:  # many formats are written in JSON
+    target = os.path.realpath(path)
+    name = target if os.path.splitext(target)[1] else path  # a link's own ending says less than its target's
+    if by_content in (None, JSON) and _kind_of_name(name) == kind:  # many formats are written in JSON
         return
     what = by_content.noun if by_content else "a file of another kind"
     raise FileExistsError(f"{path}: {kind.noun} does not replace {what}; choose another name, or remove it")

@@ -109,7 +109,7 @@ def _make_plan(model: Model, settings: _design.Settings, check: bool, exact: boo
 
 
 def _states_all(model: Model, rows: np.ndarray, parameters: Iterable[str]) -> bool:
-    """Whether a call is like ``dl.run(model, **run.params)``, which omits only what a shared word replaces."""
+    """Whether a call omits only what a shared word replaces, as ``dl.run(model, **run.params)`` does."""
     return model._list_replaced(rows).union(parameters).issuperset(model.fields.names)
 
 

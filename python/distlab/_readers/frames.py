@@ -255,7 +255,8 @@ def distinct(column: Series) -> tuple[Array, list[tuple[int, str]]]:
     """Return the distinct texts of a column as (first line, text), after each row's position among them."""
     codes, texts = factorize(column)
     first_rows = np.flatnonzero(np.diff(np.maximum.accumulate(codes), prepend=-1))
-    return codes, list(zip(column.index[first_rows].tolist(), map(str, np.asarray(texts).tolist()), strict=True))
+    first_lines = column.index[first_rows].tolist()
+    return codes, list(zip(first_lines, map(str, np.asarray(texts).tolist()), strict=True))
 
 
 def apply(column: Series, function: Callable[[str], object], dtype: type = bool) -> Array:

@@ -232,7 +232,8 @@ class TableReader:
         rows = frames.Rows("".join([*self.head[above:], self._rest]), self.delimiter, self.dialect, above + 1)
         self._rows, self._rest = rows, ""
         longest_word = max(re.findall(r"\w+|\S", " ".join(self.sieve.titles)), key=len, default="#")
-        is_suspect = rows.is_unusual | (rows.widths != width) | rows.find([longest_word, "#", *data_rows.STEMS])
+        is_suspect = rows.is_unusual | (rows.widths != width)
+        is_suspect |= rows.find([longest_word, "#", *data_rows.STEMS])
         self._is_data = np.ones(len(rows.lines), bool)
         for k in np.flatnonzero(is_suspect).tolist():
             self._is_data[k] = self._has_content(k)
@@ -292,7 +293,8 @@ class TableReader:
                 seen.append(f"{key} is {', '.join(sorted(others))}")
             frame = frame[matches]
         if where and frame.empty:
-            raise ValueError(f"{self.name}: no row has {dict(where)}: {'; '.join(seen) or 'there are no rows'}")
+            found = "; ".join(seen) or "there are no rows"
+            raise ValueError(f"{self.name}: no row has {dict(where)}: {found}")
         return frame[place]
 
     def _is_spaced(self, head: list[str], rows: list[list[str]]) -> bool:

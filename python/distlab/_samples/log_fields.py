@@ -31,7 +31,8 @@ TIMES = (  # in order of preference: start times before end times, and fine cloc
     "time_local", "datetime", "op_time", "arrival_time", "__REALTIME_TIMESTAMP", "date",
 )  # fmt: skip
 CLOCK_ROWS_MIN = 10  # fewer values can be in order by chance
-CLOCK_CORRELATION = 0.9  # least rank correlation of a clock with the lines, which may be a little out of order
+CLOCK_ORDER = 0.9  # least rank correlation of a clock with the lines, and least share of its steps in order
+LATE_MAX = 600  # seconds by which a line may be out of order, as that of a slow request is
 SPAN_SLACK = 60  # seconds by which two clocks of the same requests may differ, besides a factor of two
 URLS = (
     "request_uri", "request.url", "httpRequest.requestUrl", "ClientRequestURI", "url.original", "req.url",
@@ -134,7 +135,16 @@ def _guess_time_fields(log: Log, required: bool) -> list[int]:
     clocks = [places for places in candidates if _advances(_sample_times(log, places))]
     if len(clocks) > 1 or (not clocks and len(candidates) > 1 and (required or by_name)):
         raise _several_clocks_error(log, clocks or candidates)
+    # A file that is sorted by user advances in the users' dates, which have fewer values than the requests'.
+    finer = [places for places in dates if clocks and _count(log, places) > 2 * _count(log, clocks[0])]
+    if finer:
+        raise _several_clocks_error(log, [*clocks, *finer])
     return clocks[0] if clocks else []
+
+
+def _count(log: Log, places: list[int]) -> int:
+    """Return the number of different values that these fields have in the first rows."""
+    return len({tuple(row[k] for k in places) for row in log.sample})
 
 
 def _list_dated_fields(log: Log, but: set[int]) -> list[list[int]]:
@@ -149,15 +159,17 @@ def _list_dated_fields(log: Log, but: set[int]) -> list[list[int]]:
 def _confirm_usual_clock(log: Log, usual: list[list[int]], others: list[list[int]]) -> list[int]:
     """Return the first of the `usual` timestamps that advances, or else the first.
 
-    Raise if one of the `others` advances too, but covers a different time. The end of each request does not.
+    Raise if one of the `others` could be the clock too, but covers a different time. The end of each request
+    does not.
     """
     if len(set(map(tuple, usual))) == 1 and not others:
         return usual[0]
     chosen = next((places for places in usual if _advances(_sample_times(log, places))), usual[0])
     own = _sample_times(log, chosen)
+    is_disordered = bool(own.size and np.ptp(own)) and not _advances(own)
     for places in others:
         times = _sample_times(log, places)
-        if own.size and _advances(times):
+        if own.size and times.size and (is_disordered or _advances(times)):
             shorter, longer = sorted([np.ptp(own), np.ptp(times)])
             if longer > 2 * shorter + SPAN_SLACK:
                 raise _several_clocks_error(log, [chosen, places])
@@ -180,9 +192,14 @@ def _advances(times: Array) -> bool:
     """Whether times mostly rise with the lines, or mostly fall, as in a log that has the newest first."""
     if times.size < CLOCK_ROWS_MIN or not np.ptp(times):
         return False
+    return _rises(times) or _rises(times[::-1])
+
+
+def _rises(times: Array) -> bool:
+    """Whether times rise with the lines, and seldom step back by more than a request can take."""
     ranks = np.searchsorted(np.sort(times), times)
-    orders = (np.sort(ranks), np.sort(ranks)[::-1])
-    return bool(max(np.corrcoef(ranks, order)[0, 1] for order in orders) > CLOCK_CORRELATION)
+    is_nearly_sorted = np.corrcoef(ranks, np.sort(ranks))[0, 1] > CLOCK_ORDER
+    return bool(is_nearly_sorted and (np.diff(times) >= -LATE_MAX).mean() >= CLOCK_ORDER)
 
 
 def _several_clocks_error(log: Log, candidates: list[list[int]]) -> ValueError:

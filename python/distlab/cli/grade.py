@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import hashlib
 import secrets
 import sys
 import textwrap
@@ -18,6 +19,7 @@ WIDTH = 100
 NAMED_MAX = 5  # skipped files printed for each reason; the HTML page lists them all
 # How an earlier output is recognised. A spreadsheet saves the table without these quotes.
 MARKS = {".csv": r'^[^\n]*"learner",[^\n]*"name in the notebook",', ".html": '<p class="dl-topic">Grades · '}
+DIGEST = "<!-- SHA-256 of the table: "  # ends the page, so that a later run can tell an edited table
 
 
 def _parser() -> Parser:
@@ -99,6 +101,15 @@ def _print_grades(gradebook: grades.Grades) -> None:
             print(f"\n{title}:", *map(table.legible, lines), sep="\n  ")
 
 
+def _check_unedited(marks: Path, report: Path) -> None:
+    """Refuse to replace a table that has changed since it was written together with this page."""
+    if not (marks.is_file() and report.is_file()):
+        return
+    _, has_digest, digest = report.read_bytes().rpartition(DIGEST.encode())
+    if has_digest and not digest.startswith(hashlib.sha256(marks.read_bytes()).hexdigest().encode()):
+        raise Mistake(f"{marks} was edited after the last grading: move it, or choose another --output")
+
+
 def command(argv: list[str]) -> int:
     """Grade a folder."""
     args = _parser().parse_args(argv)
@@ -113,6 +124,7 @@ def command(argv: list[str]) -> int:
     for ending, mark in MARKS.items():
         files.reserve(stem + ending)
         files.check_ours(stem + ending, mark)
+    _check_unedited(Path(f"{stem}.csv"), Path(f"{stem}.html"))
     gradebook = grades.prepared(
         folder, seed, answer_limits, lessons.own_lessons(args.lessons, [folder]), roster
     )
@@ -129,7 +141,9 @@ def command(argv: list[str]) -> int:
     except KeyboardInterrupt:
         _complain("interrupted; what was graded so far is kept", 0)
     try:
-        files.write_together({f"{stem}.csv": table.as_csv(gradebook), f"{stem}.html": page.page(gradebook)})
+        marks = table.as_csv(gradebook)
+        report = f"{page.page(gradebook)}{DIGEST}{hashlib.sha256(marks.encode()).hexdigest()} -->\n"
+        files.write_together({f"{stem}.csv": marks, f"{stem}.html": report})
     finally:  # print the grades even if a file cannot be written, as when a spreadsheet has it open
         _print_grades(gradebook)
     print(f"\nwrote {stem}.csv and {stem}.html; --seed {seed} repeats this grading")

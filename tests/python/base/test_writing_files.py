@@ -281,7 +281,9 @@ def test_a_checkpoint_is_never_replaced(name):
         ("a.edn", "", files.PAGE, True),
         ("a.html", OWN_PAGE, files.PAGE, True),
         ("a.log", '{"process": 0}', files.HISTORY, True),
-        ("a.jsonl", '{"type": "invoke", "process": 0}', files.HISTORY, False),
+        ("a.jsonl", '{"type": "invoke", "process": 0}', files.HISTORY, True),
+        ("a.jsonl", '{"type":"invoke","process":0}', files.JSON, False),
+        ("a.jsonl", '{"type": "span"}', files.HISTORY, False),
         ("a.jsonl", '{"process": 0}', files.JSON, False),
         ("a.ipynb", '{\n "cells": []}', files.JSON, False),
         ("a.csv", "a,b", files.METRICS, False),
@@ -294,6 +296,14 @@ def test_the_content_tells_the_kind_and_otherwise_the_ending(name, old, kind, is
     with contextlib.suppress(FileExistsError):
         files.write_text(name, ["new"], kind)
     assert contents() == {name: b"new" if is_replaced else old.encode()}
+
+
+def test_a_link_does_not_hide_the_kind_of_its_target():
+    Path("notes.txt").write_text("mine", encoding="utf-8")
+    Path("link.html").symlink_to("notes.txt")
+    with pytest.raises(FileExistsError):
+        files.write_text("link.html", ["new"], files.PAGE)
+    assert Path("notes.txt").read_text(encoding="utf-8") == "mine"
 
 
 def test_the_grades_of_an_earlier_release_are_ours_until_a_spreadsheet_saves_them():

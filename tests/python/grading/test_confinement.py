@@ -162,6 +162,16 @@ def test_the_command_keeps_a_hand_in_from_the_others(tmp_path):
 
 
 @pytest.mark.desktop
+def test_marks_that_the_teacher_has_added_are_kept(tmp_path, capsys):
+    Copy("L08.03").write(key_of("L08.03")["answer"]).save(tmp_path / "in/ada")
+    assert graded(tmp_path / "in") == graded(tmp_path / "in")
+    table = tmp_path / "in-grades.csv"
+    edited = table.read_bytes() + b"oral exam: 12\n"
+    table.write_bytes(edited)
+    assert cli.main(["grade", str(tmp_path / "in"), "--output", str(table), "--trust-class"]) == 2
+    assert "was edited" in capsys.readouterr().err and table.read_bytes() == edited
+
+
 def test_hand_ins_among_the_libraries_are_refused(tmp_path, monkeypatch, capsys):
     monkeypatch.setattr(confinement, "find_obstacle", str)
     monkeypatch.chdir(tmp_path)

@@ -320,7 +320,7 @@ def test_ctrl_c_ends_the_learners_code_and_keeps_the_grades(tmp_path, monkeypatc
     command = [sys.executable, "-m", "distlab", "grade", tmp_path / "in", "--output", tmp_path / "grades"]
     with interrupts.heard(), subprocess.Popen(command + TRUST, stdout=subprocess.PIPE, text=True) as grading:
         try:
-            (running,) = until(lambda: list(tmp_path.glob("distlab-grade-*/work/pid*")))
+            (running,) = until(lambda: list(tmp_path.glob("distlab-grade-*/*/pid*")))
         finally:
             grading.send_signal(signal.SIGINT)
         assert "not graded" in grading.communicate(timeout=120)[0]

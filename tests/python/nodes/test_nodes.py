@@ -96,7 +96,7 @@ def test_diagram_and_exports_show_the_fields(tmp_path):
     assert "<b>é" not in diagram._repr_html_()
     assert trace[int(trace.chosen(node="n1", kinds="ping-now")[0])]["says"]["path"] == ["n0", 1.5]
     for write in (trace.to_jsonl, trace.to_perfetto, trace.to_shiviz):
-        with open(write(tmp_path / "trace.json"), encoding="utf-8") as file:
+        with open(write(tmp_path / write.__name__), encoding="utf-8") as file:
             assert "in_reply_to" in file.read()
 
 

@@ -22,6 +22,9 @@ COLUMNS = {
     "duration": lambda k: str(DURATIONS[k] / 1000),
     "signup": lambda k: f"2020-01-{1 + k % 28:02d}T00:00:00Z",
     "slow clock": lambda k: f"2020-01-{1 + k // 8:02d}T00:00:00Z",
+    "per user": lambda k: iso(k % 5 * 40 + DURATIONS[k] / 25),
+    "joined": lambda k: iso(k % 50),
+    "modified": lambda k: f"2020-01-{1 + (k + DURATIONS[k] // 40) // 10:02d}T{DURATIONS[k] % 24:02d}:00:00Z",
 }
 READERS = [
     lambda text: dl.arrivals(text)["arrival_times"].columns["time"],
@@ -60,6 +63,9 @@ def test_the_column_that_advances_is_the_clock(read, kinds):
         {"created_at": "clock", "time": "seconds"},
         {"timestamp": "clock", "signup_date": "slow clock"},
         {"date": "signup", "requested_at": "clock"},
+        {"user_since": "slow clock", "requested_at": "per user"},
+        {"date": "modified", "seen_at": "joined"},
+        {"date": "modified", "seen_at": "per user"},
     ],
     ids=str,
 )
@@ -68,5 +74,6 @@ def test_two_possible_clocks_are_a_question(read, kinds):
         read(log(kinds))
 
 
-def test_dates_that_do_not_advance_leave_requests_in_their_order():
-    assert "time" not in dl.read_requests(log({"last_modified": "signup"})).columns
+@pytest.mark.parametrize("kind", ["signup", "modified"])
+def test_dates_that_do_not_advance_leave_requests_in_their_order(kind):
+    assert "time" not in dl.read_requests(log({"last_modified": kind})).columns

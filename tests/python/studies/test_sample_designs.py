@@ -161,7 +161,9 @@ def test_the_picture_does_not_flatter_a_setting_that_loses_requests():
 def test_any_model(model):
     fields = (model.field(name) for name in model.essentials if name not in ("jobs", "duration"))
     vary = [field.name for field in fields if field.type in ("double", "int") and field.low < field.high][:2]
-    sweep = dl.sample(model, vary=vary or ["bug"], points=4, reps=1, threads=1, budget={"steps": 3_000_000})
+    fixed = {"nodes": 7} if model.name == "replication.leaderless_quorum_kv" else {}  # one for each replica
+    options = {"points": 4, "reps": 1, "threads": 1, "budget": {"steps": 3_000_000}}
+    sweep = dl.sample(model, vary=vary or ["bug"], **fixed, **options)
     assert all(name in str(sweep) and name in sweep._repr_html_() for name in vary)
     region = dl.failure_region(sweep, f"{sweep.main_column} < -1e300")
     assert region.failing == 4 - region.refused > 0

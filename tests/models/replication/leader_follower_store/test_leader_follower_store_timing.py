@@ -109,7 +109,7 @@ def test_the_preset_refuses_what_postgresql_would_refuse_or_hang_on():
     for names in ("ANY 3 (a, b)", "FIRST 0 (a)", "ANY (a)", "a b", "a,", 1):
         with pytest.raises(ValueError, match="synchronous_standby_names"):
             standby(synchronous_standby_names=names)
-    with pytest.raises(ValueError, match="1 ms to 10 s"):
+    with pytest.raises(ValueError, match="wal_writer_delay: expected at most 10000 ms"):
         standby(wal_writer_delay="1min")
 
 
