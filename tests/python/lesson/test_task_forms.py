@@ -306,6 +306,6 @@ def test_a_design_is_shown_in_the_first_trial_that_it_fails(lesson, monkeypatch)
     assert finding.original == finding.mine | {"servers": 1}
     assert task.record.entry["last"] == {"name": "", "changes": {"servers": 2}}
     assert "not graded" in task.record.line
-    design = SimpleNamespace(changes={"servers": 2, "topology": {"db": {"queue": 1}}})
+    design = SimpleNamespace(changes={"servers": 2, "topology": {"db": {"queue": 1}}}, system={})
     unused = [{"servers": "Sometimes idle", "db.queue": "Idle"}, {"db.queue": "Idle"}]
     assert _lab_tasks._without_effect(design, unused) == "Idle.\n\n"
