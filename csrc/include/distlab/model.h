@@ -272,8 +272,8 @@ typedef struct dlab_model {
     /* Of such a host: the codes that name its bottleneck, with spaces between them. A point has the value
      * that most of its runs have. NULL: none. */
     const char *bottleneck;
-    /* A call that names the product at all its points gets these values, unless it has chosen or needs
-     * others. Ended by a NULL name; NULL: none. */
+    /* A point that names the product gets these values, unless its call has chosen or needs others.
+     * Ended by a NULL name; NULL: none. */
     const dlab_product_value *product_values;
     /* Its runs can draw random numbers that no parameter shows, as a user's function does. */
     bool hides_chance;

@@ -18,6 +18,7 @@ ROWS = 20
 
 @pytest.mark.filterwarnings("ignore:.* is empty with these settings")
 @pytest.mark.parametrize("name", _core.models())
+@pytest.mark.tier("ci")
 def test_every_column_is_printed_in_every_format(name, capsys, monkeypatch):
     model = models.find(name)
     names = list(dict.fromkeys([*model.outputs.names, *model._roles]))

@@ -25,6 +25,7 @@ def test_a_solution_is_valid(case: exercises.Case) -> None:
 
 
 @pytest.mark.parametrize("case", WRONG)
+@pytest.mark.tier("ci")
 def test_a_mistake_is_caught_for_its_reason(case: exercises.Case) -> None:
     cluster, caught = exercises.cluster(case), 0
     for seed in range(1, 9):
