@@ -9,6 +9,7 @@
 
 #include "app/app.h"
 #include "engine/frame/condition.h"
+#include "engine/frame/dependent_defaults.h"
 #include "engine/frame/frame.h"
 #include "engine/frame/guarantees.h"
 #include "engine/frame/lengths.h"
@@ -408,13 +409,17 @@ static PyObject *describe_lengths(const dlab_py_model_info *info)
 }
 
 /* The names of the parameters whose defaults follow from other settings. */
-static PyObject *describe_dependent(const dlab_model *model)
+static PyObject *describe_dependent(const dlab_py_model_info *info)
 {
+    const dlab_model *model = info->model;
     const dlab_adapter *adapter = dlab_model_adapter(model);
     PyObject *list = split_names(adapter != NULL ? adapter->dependent : NULL);
     const dlab_product_value *brought = model->product_values;
     for (; list != NULL && brought != NULL && brought->name != NULL; brought++)
         if (dlab_py_append(list, PyUnicode_FromString(brought->name)) < 0) Py_CLEAR(list);
+    if (list != NULL && dlab_takes_recorded_arrivals(&info->params) &&
+        dlab_py_append(list, PyUnicode_FromString("arrival_rate")) < 0)
+        Py_CLEAR(list);
     return list;
 }
 
@@ -453,7 +458,7 @@ static PyObject *core_describe(PyObject *module, PyObject *args)
         dlab_py_put(dict, "summary", split_names(model->summary)) < 0 ||
         dlab_py_put(dict, "bottleneck", split_names(model->bottleneck)) < 0 ||
         dlab_py_put(dict, "lengths", describe_lengths(info)) < 0 ||
-        dlab_py_put(dict, "dependent", describe_dependent(model)) < 0 ||
+        dlab_py_put(dict, "dependent", describe_dependent(info)) < 0 ||
         dlab_py_put(dict, "shared_words", dlab_py_describe_shared_words(state, info)) < 0 ||
         dlab_py_put(dict, "roles", describe_roles(model)) < 0 ||
         dlab_py_put(dict, "adapter", describe_adapter(dlab_model_adapter(model))) < 0)

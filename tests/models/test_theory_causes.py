@@ -22,8 +22,6 @@ CASES = [
 
 
 @pytest.mark.parametrize(("model", "column", "setting", "word"), CASES)
-@pytest.mark.may_warn(
-    "input: gaps are scaled", "setting: fanout", "setting: outage_start"
-)
+@pytest.mark.may_warn("input: repeats about", "setting: fanout", "setting: outage_start")
 def test_the_reason_names_the_cause(model, column, setting, word):
     assert word in dl.run(model, **setting).why_no_theory(column)

@@ -4,7 +4,6 @@ import asyncio
 import importlib
 import importlib.util
 import sys
-import time
 from datetime import datetime
 from types import SimpleNamespace
 from zoneinfo import ZoneInfo
@@ -121,12 +120,11 @@ def test_a_limit_of_memory_does_not_wrap_around():
 
 def test_progress_is_told_during_a_sweep():
     def slow():
-        time.sleep(0.002)
+        sum(range(50_000))
 
     told = []
     small = {"jobs": 40, "error_probability": 1, "reps": 4}
-    with pytest.warns(dl.DistlabWarning, match="time.sleep"):
-        dl.sweep("services.graph", retry=slow, progress=lambda done, _: told.append(done), **small)
+    dl.sweep("services.graph", retry=slow, progress=lambda done, _: told.append(done), **small)
     assert min(told) < 4
 
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include <distlab/component.h>
+#include <distlab/workload.h>
 
 #include "engine/containers/text.h"
 #include "engine/frame/condition.h"
@@ -82,6 +83,37 @@ static void bring_product_values(survey *s, char *row)
     }
 }
 
+/* Let recorded arrivals keep their own pace. */
+static void take_recorded_rate(survey *s, char *row)
+{
+    const dlab_call *call = s->call;
+    const int k = dlab_layout_number(call->params, "arrival_rate");
+    const dlab_field *rate = &call->params->fields[k];
+    dlab_error invalid = { .code = DLAB_OK };
+    if (!dlab_field_is_default(rate, row) || dlab_ready_row(&s->ready, row, call->watch, &invalid)) return;
+    const dlab_field *recording = &call->params->fields[dlab_layout_number(call->params, "arrival_times")];
+    dlab_ref ref;
+    memcpy(&ref, (const char *)s->ready.row + recording->offset, sizeof ref);
+    if (ref.count < 2) return;
+    const dlab_arrival *arrivals = (const dlab_arrival *)s->ready.pool.tables[ref.table].rows + ref.first;
+    const double span = arrivals[ref.count - 1].time - arrivals[0].time;
+    if (!(span > 0) || dlab_field_set_number(rate, row, (ref.count - 1) / span, NULL)) return;
+    if (call->derived != NULL && !dlab_field_is_default(rate, row)) call->derived[k] = true;
+}
+
+static bool has_chosen(const dlab_call *call, const char *name)
+{
+    const int k = dlab_layout_number(call->params, name);
+    return k >= 0 && call->chosen[k];
+}
+
+bool dlab_takes_recorded_arrivals(const dlab_layout *params)
+{
+    const int k = dlab_layout_number(params, "arrival_times");
+    return k >= 0 && params->fields[k].table == &dlab_recorded_arrivals &&
+           dlab_layout_number(params, "arrival_rate") >= 0;
+}
+
 static int visit_rows(const dlab_call *call, int32_t read_path, void (*visit)(survey *, char *row),
                       dlab_error *err)
 {
@@ -109,6 +141,10 @@ static int visit_rows(const dlab_call *call, int32_t read_path, void (*visit)(su
 
 int dlab_dependent_defaults_settle(const dlab_call *call, int32_t read_path, dlab_error *err)
 {
+    const bool has_rate = has_chosen(call, "arrival_rate") || has_chosen(call, "offered_load");
+    if (has_chosen(call, "arrival_times") && !has_rate && dlab_takes_recorded_arrivals(call->params) &&
+        visit_rows(call, read_path, take_recorded_rate, err))
+        return err->code;
     const dlab_adapter *adapter = dlab_model_adapter(call->model);
     if (adapter == NULL || adapter->dependent == NULL || adapter->set_dependent == NULL) return DLAB_OK;
     return visit_rows(call, read_path, settle_row, err);

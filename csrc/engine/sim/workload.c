@@ -41,8 +41,8 @@ const dlab_field dlab_open_workload_fields[] = {
     DLAB_FIELD(
         dlab_workload, arrival_times, .table = &dlab_recorded_arrivals,
         .doc = "Times of recorded arrivals, for example from dl.arrivals. Their gaps are repeated in this "
-               "order, from a random one on, and scaled to arrival_rate. None: gaps are drawn from "
-               "interarrival."),
+               "order, from a random one on, and scaled to arrival_rate, whose default is then their own "
+               "rate. None: gaps are drawn from interarrival."),
     DLAB_FIELD(dlab_workload, profile, .choices = profiles, .label = "Load profile",
                .doc =
                    "How the arrival rate changes. ramp: it grows to peak_factor times arrival_rate in one "

@@ -1,4 +1,4 @@
-"""Warnings about a load that is not what its parameters suggest: a single pulse, or a stretched recording.
+"""Warnings about a load that is not what its parameters suggest: a single pulse, or a repeated recording.
 
 These warnings depend on which parameters the caller has set explicitly, and a model sees only their values.
 """
@@ -20,12 +20,10 @@ if TYPE_CHECKING:
     from distlab._inputs.design import Plan
 
 PULSE_PARAMETERS = frozenset({"profile", "period", "burst_share", "peak_factor"})
-RATE_PARAMETERS = frozenset({"arrival_rate", "offered_load"})
 LENGTH_PARAMETERS = frozenset({"duration", "jobs"})
 # A run of up to this many periods is probably meant to show one pulse and the recovery from it. A longer run
 # suggests that the user expects the pulse to repeat.
 RECOVERY_PERIODS = 3
-RATE_TOLERANCE = 0.01  # relative difference up to which two arrival rates count as equal
 
 
 def warn_of_arrivals(plan: Plan) -> None:
@@ -88,41 +86,18 @@ def _check_pulse(plan: Plan, rows: Array, chosen: Collection[str]) -> Iterator[N
 
 
 def _check_recording(plan: Plan, rows: Array) -> Iterator[Notice]:
-    """Yield at most one notice if a default changes how the recorded `arrival_times` are replayed.
-
-    The default arrival rate can speed the recording up or slow it down, and the default length of a run can
-    make it repeat.
-    """
-    is_rate_default = RATE_PARAMETERS.isdisjoint(plan.chosen)
-    is_length_default = LENGTH_PARAMETERS.isdisjoint(plan.chosen)
-    if not (is_rate_default or is_length_default):
+    """Yield at most one notice if a run of the default length repeats the recorded `arrival_times`."""
+    if not LENGTH_PARAMETERS.isdisjoint(plan.chosen):
         return
     seconds = _estimate_seconds(plan, rows)
     for point in cells.distinct(rows["arrival_times"])[0]:
-        table, first, count = (int(rows["arrival_times"][point][key]) for key in ("table", "first", "count"))
-        times = plan.pool[table]["time"][first : first + count] if count > 1 else None
-        if times is None or times[-1] <= times[0]:
-            continue  # there is no recording, or it spans no time, which the model rejects
-        span = float(times[-1] - times[0])
-        recorded_rate = (count - 1) / span
-        rate = float(rows["arrival_rate"][point])
+        count, rate = int(rows["arrival_times"][point]["count"]), float(rows["arrival_rate"][point])
         # If arrival_rate is not a positive finite number, the model derives the rate from offered_load.
-        is_rate_known = 0 < rate < math.inf
-        replays = seconds[point] * rate / count if is_rate_known else 0
-        if is_rate_default and not math.isclose(rate, recorded_rate, rel_tol=RATE_TOLERANCE):
-            default = f"arrival_rate = {rate:g}/s" if is_rate_known else "offered_load"
-            sentence = (
-                f"arrival_times has a mean rate of {recorded_rate:.4g}/s, but its gaps are scaled to the "
-                f"default {default}, and repeat until the run ends; to keep their pace, give "
-                f"arrival_rate={recorded_rate:.4g}"
-            )
-        elif is_length_default and replays >= 2:
+        if count > 1 and 0 < rate < math.inf and (replays := seconds[point] * rate / count) >= 2:
             sentence = (
                 f"arrival_times has {count} arrivals, which a run of the default length repeats about "
                 f"{replays:.0f} times; for one round, which begins at a random arrival, give "
                 f"duration={count / rate:.4g}"
             )
-        else:
-            continue
-        yield Notice("input", sentence, ("arrival_times",), source=plan.model.name)
-        return
+            yield Notice("input", sentence, ("arrival_times",), source=plan.model.name)
+            return

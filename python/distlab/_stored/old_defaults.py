@@ -49,6 +49,9 @@ def restore_settings(
     defaults = list_old_defaults(model, release, place)
     inner_defaults = {field.name: field.default for field in model.fields if field.type == "model"}
     given = {model._own_name(name) for name, _ in settings}
+    is_unstamped = releases.split_release(release) <= releases.split_release(releases.UNSTAMPED)
+    if "arrival_times" in given and "arrival_rate" in model._about.dependent and is_unstamped:
+        defaults = defaults | _find_rate_of_recording(model, given)
     inherited = [
         (name, text)
         for name, text in (inner_defaults | defaults).items()
@@ -64,6 +67,12 @@ def restore_settings(
     # Two parameters can switch each other off. With today's defaults both would apply, so they must stay.
     idle &= _list_idle(read, _leave_out(restored, idle), variations)
     return _leave_out(restored, idle)
+
+
+def _find_rate_of_recording(model: Model, given: Collection[str]) -> dict[str, str]:
+    """Return the default rate, to which 0.5.0 scaled recorded arrivals unless the text had a rate."""
+    name = "offered_load" if "offered_load" in model.fields else "arrival_rate"
+    return {} if "arrival_rate" in given else {name: repr(model.field(name).default)}
 
 
 def restore_setup(text: str, release: str, place: str = ALONE, variations: Sequence[str] = ()) -> str:

@@ -7,6 +7,8 @@ import pytest
 
 import distlab as dl
 from distlab import _core
+from distlab._inputs.call import resolve
+from distlab._stored.old_defaults import restore_setup
 
 SCALER, STATION = "services.autoscaler", "queueing.station"
 RECORDING = "time=0; time=1; time=1.5; time=6"  # three gaps in 6 s
@@ -55,10 +57,27 @@ def test_a_steady_load_refuses_the_parameters_of_other_profiles(model, setting):
 
 
 @pytest.mark.parametrize("model", WITH_RECORDING)
-def test_a_recording_says_that_the_default_rate_scales_it(model):
+def test_a_recording_keeps_its_pace_unless_the_call_has_a_rate(model):
     given = {"arrival_times": RECORDING, "duration": 12}
-    assert "give arrival_rate=0.5" in sentences_about("arrival_times", model, **given)
-    assert not sentences_about("arrival_times", model, **given, arrival_rate=0.5)
+    assert resolve(model, given).rows["arrival_rate"] == 0.5
+    assert resolve(model, given | {"arrival_rate": 2}).rows["arrival_rate"] == 2
+    assert not sentences_about("arrival_times", model, **given)
+
+
+def test_each_recording_of_a_sweep_has_its_own_pace():
+    even = ["time=0; time=1; time=2", "time=0; time=0.25; time=0.5"]
+    sweep = dl.sweep(
+        STATION, arrival_times=dict(zip("ab", even, strict=True)), service="10ms", jobs=1000, reps=1
+    )
+    assert sweep.mean("throughput").tolist() == pytest.approx([1, 4], rel=0.01)
+
+
+@pytest.mark.parametrize(
+    ("model", "rate"), [(STATION, "arrival_rate"), ("services.load_balancer", "offered_load")]
+)
+def test_a_stored_recording_keeps_the_rate_of_its_release(model, rate):
+    restored = restore_setup(f"{model}(arrival_times=({RECORDING}))", "0.5.0")
+    assert f"{rate}={dl.models()[model].field(rate).default}" in restored
 
 
 def test_a_recording_says_that_the_default_length_repeats_it():

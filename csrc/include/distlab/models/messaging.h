@@ -934,7 +934,8 @@ typedef struct dlab_messaging_partitioned_log_params {
     double burst_share;
     unsigned char padding_1[72];
     /* Times of recorded arrivals, for example from dl.arrivals. Their gaps are repeated in this order,
-     * from a random one on, and scaled to arrival_rate. None: gaps are drawn from interarrival. */
+     * from a random one on, and scaled to arrival_rate, whose default is then their own rate. None: gaps
+     * are drawn from interarrival. */
     dlab_ref arrival_times;
     /* [1 .. 1e+07] Number of different keys. */
     int64_t keys;
@@ -1708,7 +1709,8 @@ typedef struct dlab_messaging_queue_params {
     double burst_share;
     unsigned char padding_2[72];
     /* Times of recorded arrivals, for example from dl.arrivals. Their gaps are repeated in this order,
-     * from a random one on, and scaled to arrival_rate. None: gaps are drawn from interarrival. */
+     * from a random one on, and scaled to arrival_rate, whose default is then their own rate. None: gaps
+     * are drawn from interarrival. */
     dlab_ref arrival_times;
     /* [1 .. 100] Attempts per call, including the first; 1: no retries. */
     int64_t max_attempts;

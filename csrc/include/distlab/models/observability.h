@@ -1130,7 +1130,8 @@ typedef struct dlab_observability_trace_pipeline_params {
     /* [1 .. 1e+06] Mean number of jobs in a session, geometrically distributed. */
     double session_jobs;
     /* Times of recorded arrivals, for example from dl.arrivals. Their gaps are repeated in this order,
-     * from a random one on, and scaled to arrival_rate. None: gaps are drawn from interarrival. */
+     * from a random one on, and scaled to arrival_rate, whose default is then their own rate. None: gaps
+     * are drawn from interarrival. */
     dlab_ref arrival_times;
     unsigned char padding_1[4];
     /* Services and whom they call, simulated as in services.graph; their service, delay, fanout and

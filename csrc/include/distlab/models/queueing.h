@@ -651,7 +651,8 @@ typedef struct dlab_queueing_flow_control_pipeline_params {
     double burst_share;
     unsigned char padding_1[72];
     /* Times of recorded arrivals, for example from dl.arrivals. Their gaps are repeated in this order,
-     * from a random one on, and scaled to arrival_rate. None: gaps are drawn from interarrival. */
+     * from a random one on, and scaled to arrival_rate, whose default is then their own rate. None: gaps
+     * are drawn from interarrival. */
     dlab_ref arrival_times;
     unsigned char padding_2[4];
     /* What happens to an item that the first stage does not take. wait: it waits at the source, and more
@@ -1556,7 +1557,8 @@ typedef struct dlab_queueing_station_params {
     /* [1 .. 1e+06] Mean number of jobs in a session, geometrically distributed. */
     double session_jobs;
     /* Times of recorded arrivals, for example from dl.arrivals. Their gaps are repeated in this order,
-     * from a random one on, and scaled to arrival_rate. None: gaps are drawn from interarrival. */
+     * from a random one on, and scaled to arrival_rate, whose default is then their own rate. None: gaps
+     * are drawn from interarrival. */
     dlab_ref arrival_times;
     /* [s, 1e-08 .. 1e+06] Time that a server spends on a job. */
     dlab_distribution service;

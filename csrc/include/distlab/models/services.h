@@ -336,7 +336,8 @@ typedef struct dlab_services_container_pod_params {
     double burst_share;
     unsigned char padding_2[72];
     /* Times of recorded arrivals, for example from dl.arrivals. Their gaps are repeated in this order,
-     * from a random one on, and scaled to arrival_rate. None: gaps are drawn from interarrival. */
+     * from a random one on, and scaled to arrival_rate, whose default is then their own rate. None: gaps
+     * are drawn from interarrival. */
     dlab_ref arrival_times;
     /* [1 .. 1e+08] Number of simulated requests; the pods are empty at the start. */
     int64_t jobs;
@@ -765,7 +766,8 @@ typedef struct dlab_services_graph_params {
     /* [1 .. 1e+06] Mean number of jobs in a session, geometrically distributed. */
     double session_jobs;
     /* Times of recorded arrivals, for example from dl.arrivals. Their gaps are repeated in this order,
-     * from a random one on, and scaled to arrival_rate. None: gaps are drawn from interarrival. */
+     * from a random one on, and scaled to arrival_rate, whose default is then their own rate. None: gaps
+     * are drawn from interarrival. */
     dlab_ref arrival_times;
     unsigned char padding_0[4];
     /* Services and whom they call; requests come to the first one. None: a single service. */
@@ -1986,7 +1988,8 @@ typedef struct dlab_services_load_balancer_params {
     double burst_share;
     unsigned char padding_2[72];
     /* Times of recorded arrivals, for example from dl.arrivals. Their gaps are repeated in this order,
-     * from a random one on, and scaled to arrival_rate. None: gaps are drawn from interarrival. */
+     * from a random one on, and scaled to arrival_rate, whose default is then their own rate. None: gaps
+     * are drawn from interarrival. */
     dlab_ref arrival_times;
     /* [1 .. 1e+07, 0: off] Number of keys, such as users, that requests belong to. None: each has its own. */
     int64_t keys;
@@ -2566,7 +2569,8 @@ typedef struct dlab_services_rate_limiter_params {
     double burst_share;
     unsigned char padding_2[72];
     /* Times of recorded arrivals, for example from dl.arrivals. Their gaps are repeated in this order,
-     * from a random one on, and scaled to arrival_rate. None: gaps are drawn from interarrival. */
+     * from a random one on, and scaled to arrival_rate, whose default is then their own rate. None: gaps
+     * are drawn from interarrival. */
     dlab_ref arrival_times;
     /* [0 .. 3] Zipf exponent of the nodes' shares of the requests; 0: equal shares. */
     double node_zipf;
