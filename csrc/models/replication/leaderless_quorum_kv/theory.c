@@ -25,7 +25,9 @@ static double stale_by_chance(const params *settings, const dlab_pool *pool)
 {
     const dlab_leaderless_quorum_kv_params *store = &settings->store;
     const dlab_trial_params *trial = &settings->trial;
-    const double delay = dlab_distribution_mean(&trial->network.delay, pool);
+    const dlab_distribution *processing = &settings->costs.processing;
+    const double delay = dlab_distribution_mean(&trial->network.delay, pool) +
+                         (processing->kind < 0 ? 0 : dlab_distribution_mean(processing, pool));
     const bool one_by_one = settings->clients.clients == 1 && trial->network.loss == 0 &&
                             trial->network.links.count == 0 && delay * 100 < settings->clients.op_timeout &&
                             delay * 100 < fmin(store->replica_timeout, store->read_timeout);
@@ -75,18 +77,19 @@ int dlab_leaderless_quorum_kv_theory(const void *params_, double *values, dlab_c
                 "timestamps = clock");
     dlab_assume(ctx, dlab_trial_is_quiet(&settings->trial), "read_latency write_latency",
                 "no faults, and a perfect network: no loss, duplicate, reorder, corrupt, links or bandwidth");
+    const bool is_plain =
+        dlab_assume(ctx, isinf(settings->costs.node_bandwidth) && settings->quorum_system.count == 0,
+                    "stale_fraction read_latency write_latency", "no node_bandwidth or quorum_system");
+    const bool costs_nothing = dlab_assume(ctx, settings->costs.processing.kind < 0,
+                                           "read_latency write_latency", "processing = None");
     dlab_explain_nan(ctx, "stale_fraction",
                      "last-writer-wins by perfect clocks without faults, deletes or sloppy quorums, and "
                      "quorums that overlap, or one client that asks random replicas and repairs nothing");
     dlab_explain_nan(ctx, NULL,
                      "last-writer-wins, a constant delay far below the timeouts, no faults or disks, r and w "
                      "of at least 2 if a server coordinates, and for reads no blocking repair or digests");
-    const bool costs_nothing = settings->costs.processing.kind < 0 && isinf(settings->costs.node_bandwidth);
-    dlab_assume(ctx, costs_nothing && settings->quorum_system.count == 0,
-                "stale_fraction read_latency write_latency",
-                "no processing, node_bandwidth or quorum_system");
-    values[0] = stale_by_chance(params_, ctx->pool);
-    count_round_trips(params_, ctx->pool, &values[1], &values[2]);
-    if (!costs_nothing || settings->quorum_system.count > 0) values[0] = values[1] = values[2] = NAN;
+    values[0] = is_plain ? stale_by_chance(params_, ctx->pool) : NAN;
+    values[1] = values[2] = NAN;
+    if (is_plain && costs_nothing) count_round_trips(params_, ctx->pool, &values[1], &values[2]);
     return DLAB_OK;
 }
