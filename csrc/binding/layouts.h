@@ -7,7 +7,8 @@
 #ifndef DLAB_PY_FIRST_UNKNOWN
 #define DLAB_PY_FIRST_UNKNOWN 0x03100000
 #endif
-#define DLAB_PY_FIRST_WITHOUT_DICT_VERSIONS 0x030E0000
+/* Python 3.13 still has versions, but setting an attribute does not change that of the object's dict. */
+#define DLAB_PY_FIRST_WITHOUT_DICT_VERSIONS 0x030D0000
 
 #define DLAB_PY_TYPE_IS_SEQUENCE (1UL << 5)
 #define DLAB_PY_TYPE_HAS_VECTORCALL (1UL << 11)

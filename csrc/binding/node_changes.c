@@ -3,7 +3,7 @@
  *
  * The tracker holds the items, and a mark for each dict and list inside them, parents first. A dict's mark is
  * the version that CPython gives it at every change, and a list's mark is its items. Any other mutable object
- * counts as changed, and so do dicts in Pythons that have no such version (3.14). */
+ * counts as changed, and so do dicts in Pythons that have no such version (from 3.13 on). */
 #include "binding/node.h"
 
 #include <string.h>

@@ -1,8 +1,6 @@
-/* The methods of dl.Node that run for every message. NodeBase has `on_message`, `set_timer` and those of
- * node_sending.c, and YieldingBase looks up a method that is hidden in some subclasses. */
+/* The type NodeBase has the methods of dl.Node that run for every message: `on_message`, `set_timer` and
+ * those of node_sending.c. */
 #include "binding/node_tasks.h"
-
-/* NodeBase. */
 
 /* The handler of a message. The node's `_dl_find_handler` deals with a new type and a missing handler. */
 static PyObject *find_handler(dlab_py_state *state, PyObject *node, PyObject *message)
@@ -117,8 +115,10 @@ static const PyMemberDef node_members[] = {
 
 DLAB_PY_DEFINE_LIFETIME(node)
 
-static int add_node_base(PyObject *module, dlab_py_state *state)
+int dlab_py_methods_init(PyObject *module, dlab_py_state *state)
 {
+    state->handler_names = PyDict_New();
+    if (PyModule_AddObjectRef(module, "HANDLER_NAMES", state->handler_names) < 0) return -1;
     PyType_Slot slots[] = {
         { Py_tp_doc, DLAB_PY_SLOT("The methods of a node that run for every message.") },
         { Py_tp_methods, node_methods },
@@ -128,50 +128,4 @@ static int add_node_base(PyObject *module, dlab_py_state *state)
     state->node =
         Py_XNewRef(dlab_py_add_base_type(module, "distlab._core.NodeBase", sizeof(dlab_py_node), slots));
     return state->node != NULL ? 0 : -1;
-}
-
-/* YieldingBase. */
-
-typedef struct yielding_method {
-    PyObject_HEAD PyObject *method; /* a function */
-    PyObject *showing_classes;      /* a set of classes that are known not to hide the method */
-} yielding_method;
-
-/* Bind the method to a node whose class shows it. The subclass's `_look_up` decides all other cases. */
-static PyObject *yielding_get(PyObject *self, PyObject *node, PyObject *kind)
-{
-    const yielding_method *descriptor = (yielding_method *)self;
-    if (node != NULL && descriptor->method != NULL && descriptor->showing_classes != NULL) {
-        const int is_shown = PySet_Contains(descriptor->showing_classes, (PyObject *)Py_TYPE(node));
-        if (is_shown < 0) return NULL;
-        const descrgetfunc bind =
-            (descrgetfunc)(uintptr_t)PyType_GetSlot(Py_TYPE(descriptor->method), Py_tp_descr_get);
-        if (is_shown && bind != NULL) return bind(descriptor->method, node, kind);
-    }
-    return PyObject_CallMethod(self, "_look_up", "OO", node != NULL ? node : Py_None,
-                               kind != NULL ? kind : (PyObject *)Py_TYPE(node));
-}
-
-static const PyMemberDef yielding_members[] = {
-    { "_method", T_OBJECT_EX, offsetof(yielding_method, method), 0, NULL },
-    { "_showing_classes", T_OBJECT_EX, offsetof(yielding_method, showing_classes), 0, NULL },
-    { NULL, 0, 0, 0, NULL },
-};
-
-DLAB_PY_DEFINE_LIFETIME(yielding)
-
-int dlab_py_methods_init(PyObject *module, dlab_py_state *state)
-{
-    PyType_Slot slots[] = {
-        { Py_tp_doc, DLAB_PY_SLOT("The lookup of a method that is hidden in some subclasses.") },
-        { Py_tp_descr_get, DLAB_PY_SLOT(yielding_get) },
-        DLAB_PY_LIFETIME_SLOTS(yielding),
-        { 0, NULL },
-    };
-    if (dlab_py_add_base_type(module, "distlab._core.YieldingBase", sizeof(yielding_method), slots) == NULL)
-        return -1;
-    state->handler_names = PyDict_New();
-    return PyModule_AddObjectRef(module, "HANDLER_NAMES", state->handler_names) < 0
-               ? -1
-               : add_node_base(module, state);
 }

@@ -24,13 +24,13 @@ typedef struct dlab_py_stage {
     PyObject *numbers;      /* dict: the number for each id */
     PyObject *message_type; /* a subclass of MessageBase */
     PyObject *strings;      /* list: the cache of names and short texts that recur in messages */
+    PyObject *stepping;     /* the node whose step is under way, or NULL */
     long long calls;        /* the steps so far */
 } dlab_py_stage;
 
 /* The strings that are needed in every step. They are interned once, in `state->node_names`. */
 #define DLAB_PY_NODE_NAMES(X)             \
     X(ask_size, "_dl_ask_size")           \
-    X(asyncio, "asyncio")                 \
     X(cancel, "cancel")                   \
     X(check_address, "_dl_check_address") \
     X(deliver, "deliver")                 \
@@ -44,12 +44,10 @@ typedef struct dlab_py_stage {
     X(on_message, "on_message")           \
     X(on_timer, "on_timer")               \
     X(receive, "receive")                 \
-    X(restore, "_restore_asyncio")        \
     X(send, "send")                       \
     X(send_body, "send_body")             \
     X(set_any_timer, "_dl_set_timer")     \
     X(set_timer, "set_timer")             \
-    X(shut_out, "_shut_out_asyncio")      \
     X(start_handler, "_dl_start_handler") \
     X(timeout_of, "_timeout of ")         \
     X(type, "type")
@@ -150,7 +148,7 @@ PyObject *dlab_py_node_send_body(PyObject *self, PyTypeObject *base, PyObject *c
 PyObject *dlab_py_node_reply(PyObject *self, PyTypeObject *base, PyObject *const *args, Py_ssize_t count,
                              PyObject *keywords);
 
-/* node_methods.c: create the types NodeBase and YieldingBase. */
+/* node_methods.c: create the type NodeBase. */
 int dlab_py_methods_init(PyObject *module, dlab_py_state *state);
 
 /* node_stage.c: create the type StageBase. */

@@ -57,7 +57,7 @@ static int step_without_tasks(dlab_py_stage *stage, const stage_event *event, Py
                           : tasks_or_none(node);
     int code = tasks == Py_None ? 0 : -1;
     if (dlab_py_is_set(tasks) && dlab_py_instance_of(state->tasks, tasks) != NULL)
-        code = dlab_py_end_step((dlab_py_tasks *)tasks, Py_NewRef(result), NULL);
+        code = dlab_py_end_step((dlab_py_tasks *)tasks, Py_NewRef(result));
     Py_XDECREF(tasks);
     Py_DECREF(result);
     return code;
@@ -68,12 +68,10 @@ static int step_node(dlab_py_stage *stage, const stage_event *event, PyObject *n
     if (dlab_py_instance_of(stage->state->node, node) == NULL) return -1;
     PyObject *object = tasks_or_none(node);
     int code = -1;
-    PyObject *outer_loop;
     dlab_py_tasks *tasks = NULL;
     if (object == Py_None) code = step_without_tasks(stage, event, node);
     else tasks = dlab_py_instance_of(stage->state->tasks, object);
-    if (tasks != NULL && dlab_py_begin_step(tasks, &outer_loop) == 0)
-        code = dlab_py_end_step(tasks, call_handler(stage, event, node, tasks), outer_loop);
+    if (tasks != NULL) code = dlab_py_end_step(tasks, call_handler(stage, event, node, tasks));
     Py_DECREF(object);
     return code;
 }
@@ -92,7 +90,9 @@ static PyObject *take_step(PyObject *self, const stage_event *event)
     if (node == NULL) return NULL;
 
     stage->calls++;
+    dlab_py_replace(&stage->stepping, Py_NewRef(node));
     const int code = step_node(stage, event, node);
+    Py_CLEAR(stage->stepping);
     Py_DECREF(node);
     if (code == 0) Py_RETURN_NONE;
     PyObject *error = dlab_py_take_exception();
@@ -138,6 +138,7 @@ static const PyMemberDef stage_members[] = {
     { "senders", T_OBJECT_EX, offsetof(dlab_py_stage, senders), 0, NULL },
     { "_message_type", T_OBJECT_EX, offsetof(dlab_py_stage, message_type), 0, NULL },
     { "_strings", T_OBJECT_EX, offsetof(dlab_py_stage, strings), 0, NULL },
+    { "stepping", T_OBJECT, offsetof(dlab_py_stage, stepping), 0, NULL },
     { "calls", T_LONGLONG, offsetof(dlab_py_stage, calls), 0, NULL },
     { NULL, 0, 0, 0, NULL },
 };

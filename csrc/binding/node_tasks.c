@@ -53,10 +53,7 @@ static int advance(dlab_py_tasks *tasks, PyObject *object)
     const int code = resume(tasks, runner, dlab_py_is_set(error) ? error : NULL);
     dlab_py_replace(&tasks->current, outer);
     Py_XDECREF(error);
-    if (code < 0 || runner->failed_children == NULL) return code;
-    const int has_failed_children = PyObject_IsTrue(runner->failed_children);
-    if (has_failed_children <= 0) return has_failed_children;
-    return dlab_py_discard(PyObject_CallMethod((PyObject *)tasks, "_check_children", "(O)", object));
+    return code;
 }
 
 int dlab_py_wake(dlab_py_tasks *tasks, PyObject *object, PyObject *error)
@@ -100,25 +97,10 @@ static int finish_step(dlab_py_tasks *tasks, PyObject *result)
     return -1;
 }
 
-int dlab_py_begin_step(dlab_py_tasks *tasks, PyObject **outer_loop)
+int dlab_py_end_step(dlab_py_tasks *tasks, PyObject *result)
 {
-    *outer_loop = NULL;
-    const int has_asyncio = PyDict_Contains(PyImport_GetModuleDict(), DLAB_PY_NAME(tasks->state, asyncio));
-    if (has_asyncio <= 0) return has_asyncio;
-    *outer_loop = DLAB_PY_CALL(tasks->state, tasks, shut_out, NULL);
-    return *outer_loop != NULL ? 0 : -1;
-}
-
-int dlab_py_end_step(dlab_py_tasks *tasks, PyObject *result, PyObject *outer_loop)
-{
-    int code = result != NULL ? finish_step(tasks, result) : -1;
+    const int code = result != NULL ? finish_step(tasks, result) : -1;
     Py_XDECREF(result);
-    if (outer_loop == NULL) return code;
-    PyObject *type, *error, *trace;
-    PyErr_Fetch(&type, &error, &trace);
-    if (dlab_py_discard(DLAB_PY_CALL(tasks->state, tasks, restore, outer_loop)) < 0) code = -1;
-    if (type != NULL) PyErr_Restore(type, error, trace);
-    Py_DECREF(outer_loop);
     return code;
 }
 
@@ -127,11 +109,9 @@ int dlab_py_end_step(dlab_py_tasks *tasks, PyObject *result, PyObject *outer_loo
 static PyObject *tasks_step(PyObject *self, PyObject *const *args, Py_ssize_t count)
 {
     dlab_py_tasks *tasks = (dlab_py_tasks *)self;
-    PyObject *outer_loop;
     if (count == 0) return PyErr_Format(PyExc_TypeError, "expected a function and its arguments");
-    if (dlab_py_begin_step(tasks, &outer_loop) < 0) return NULL;
     PyObject *result = dlab_py_call(args[0], args + 1, count - 1, NULL);
-    return dlab_py_end_step(tasks, result, outer_loop) < 0 ? NULL : Py_NewRef(Py_None);
+    return dlab_py_end_step(tasks, result) < 0 ? NULL : Py_NewRef(Py_None);
 }
 
 static PyObject *tasks_advance(PyObject *self, PyObject *runner)
@@ -203,7 +183,6 @@ static const PyMemberDef runner_members[] = {
     { "coroutine", T_OBJECT_EX, offsetof(dlab_py_runner, coroutine), 0, NULL },
     { "waits_for", T_OBJECT, offsetof(dlab_py_runner, waits_for), 0, NULL },
     { "pending_error", T_OBJECT, offsetof(dlab_py_runner, pending_error), 0, NULL },
-    { "failed_children", T_OBJECT_EX, offsetof(dlab_py_runner, failed_children), 0, NULL },
     { "must_cancel", T_BOOL, offsetof(dlab_py_runner, must_cancel), 0, NULL },
     { NULL, 0, 0, 0, NULL },
 };

@@ -21,9 +21,8 @@ typedef struct dlab_py_tasks {
 /* A coroutine and its progress. */
 typedef struct dlab_py_runner {
     PyObject_HEAD PyObject *coroutine;
-    PyObject *waits_for;       /* a wait, another runner, or nothing */
-    PyObject *pending_error;   /* is raised in the coroutine when it goes on */
-    PyObject *failed_children; /* list: the runners whose exceptions this task may still collect */
+    PyObject *waits_for;     /* a wait, another runner, or nothing */
+    PyObject *pending_error; /* is raised in the coroutine when it goes on */
     char must_cancel;
 } dlab_py_runner;
 
@@ -42,11 +41,9 @@ typedef struct dlab_py_wait {
 
 /* node_tasks.c: create the types TasksBase and RunnerBase. */
 int dlab_py_tasks_init(PyObject *module, dlab_py_state *state);
-/* Prepare a step. Returns what dlab_py_end_step needs as `outer_loop`; -1 with an exception. */
-int dlab_py_begin_step(dlab_py_tasks *tasks, PyObject **outer_loop);
 /* Start the handler's result if it is a coroutine, and run tasks until all of them wait. A result of NULL
- * means that the handler has failed. This releases both objects; `outer_loop` may be NULL. */
-int dlab_py_end_step(dlab_py_tasks *tasks, PyObject *result, PyObject *outer_loop);
+ * means that the handler has failed. This releases the result. */
+int dlab_py_end_step(dlab_py_tasks *tasks, PyObject *result);
 /* Let a task go on in this step. The error, unless it is None, is raised in it. */
 int dlab_py_wake(dlab_py_tasks *tasks, PyObject *runner, PyObject *error);
 

@@ -239,14 +239,6 @@ class NodeBase:
         """Call ``on_timer(name)`` after a time, given in s or as text such as "50ms"."""
 
 @disjoint_base
-class YieldingBase:
-    """The lookup of a method that is hidden in some subclasses."""
-
-    _method: Callable[..., object]
-    _showing_classes: set[type]
-    def __get__(self, node: object, kind: type | None = None, /) -> object: ...
-
-@disjoint_base
 class StageBase:
     """The steps of the nodes of a run."""
 
@@ -255,6 +247,7 @@ class StageBase:
     numbers: dict[str, int]
     host: Any
     calls: int
+    stepping: Any
     _message_type: type[MessageBase]
     _strings: list[str | None]
     def step(self, event: int, k: int, data: Any, src: int, /) -> None: ...
@@ -281,7 +274,6 @@ class RunnerBase:
     coroutine: Coroutine[Any, Any, Any]
     waits_for: Any
     pending_error: BaseException | None
-    failed_children: list[Any]
     must_cancel: bool
 
 @disjoint_base

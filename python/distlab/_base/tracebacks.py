@@ -36,10 +36,14 @@ def traceback_of(entries: list[TracebackType]) -> TracebackType | None:
 
 def place(code: CodeType, line: int) -> str:
     """A line for a message: "in retry, line 7 of mine.py: return 1 / attempt"."""
-    file = code.co_filename
+    return place_in(code.co_filename, line, code.co_name)
+
+
+def place_in(file: str, line: int, function: str) -> str:
+    """Like `place`, for code of which only the names of its file and its function are known."""
     source = linecache.getline(file, line).strip()
     name = "its cell" if "ipykernel" in file or file.startswith("<ipython") else os.path.basename(file)
-    return f"in {code.co_name}, line {line} of {name}" + (f": {source}" if source else "")
+    return f"in {function}, line {line} of {name}" + (f": {source}" if source else "")
 
 
 def summary(error: BaseException) -> str:

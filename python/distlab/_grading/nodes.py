@@ -8,23 +8,26 @@ its twin, so the judge sees a state machine.
 
 from __future__ import annotations
 
+import contextlib
 import functools
 import inspect
 import types
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from typing import TYPE_CHECKING, Any, NoReturn
 
 from distlab import _core
 from distlab._base import draws
 from distlab._grading import mirrors
 from distlab._grading.values import Packed, Parts, packed, unpacked
-from distlab._nodes import mistakes
+from distlab._nodes import isolation, mistakes
 from distlab._nodes.enclosing import enclose, run_new_tasks
-from distlab._nodes.node import Node, Params
+from distlab._nodes.node import Node
 from distlab._nodes.node_random import Random, SearchedRandom
+from distlab._nodes.parameters import GivenParams, Params
 from distlab._nodes.search_stage import CANNOT_WAIT, ExploredStage, find_async_handler
 from distlab._nodes.stage import GRADED_STOP
-from distlab._nodes.task_ending import end_tasks
+from distlab._nodes.task_ending import end_node
+from distlab._nodes.tasks import start_handler
 
 if TYPE_CHECKING:
     from distlab._base.aliases import FloatArray
@@ -150,18 +153,22 @@ class TwinStage:
 
     def __init__(self, link: Link, setting: Parts) -> None:
         self.link = link
-        self.names, self.servers, senders, params, self.in_search = setting
+        self.names, self.servers, senders, params, own, reserved, self.in_search = setting
         self.numbers = {name: k for k, name in enumerate(senders)}
-        self.params = Params(values := {name: unpacked(data) for name, data in params}, values["_own"])
+        self.params = GivenParams({name: unpacked(data) for name, data in params}, own, reserved)
         host: Any = types.SimpleNamespace(**{name: functools.partial(self._act, name) for name in ACTIONS})
         self.host = host
         self.random = SearchedRandom(host) if self.in_search else Random(host)
         self.draws = self.random if isinstance(self.random, SearchedRandom) else _TwinDraws(self.random)
         self.twins: dict[str, Half] = {}
         self.next_call_ids: dict[str, int] = {}
+        self.stepping: Node | None = None
 
     now = property(lambda self: self.host.now())
     wall = property(lambda self: self.host.wall())
+
+    def expect_tasks(self) -> None:
+        """Do nothing: each call of a twin that waits is isolated anew."""
 
     def _act(self, name: str, *args: object) -> object:
         return self.link.ask("host", name, packed(args))
@@ -177,9 +184,10 @@ class TwinStage:
         """Refuse, because a solution could otherwise end a run before the faults that test it."""
         raise RuntimeError(GRADED_STOP)
 
-    def start_again(self, node: Node) -> None:
+    def start_again(self, node: Node) -> object:
         """Ask the grading process to run `Stage.start_again` for the node."""
         self.twins[node.id].ask(self.link, "start_again")
+        return start_handler(node, None)
 
 
 def _override(node: Node, name: str, /, *args: object, **named: object) -> object:
@@ -204,6 +212,8 @@ def outline(kind: type[Node]) -> Parts:
     class_members = {key: value for key, value in enclosed_members.items() if not key.startswith("__")}
     if hasattr(kind, "__getattr__"):  # handlers may be created dynamically, so only the twin can look them up
         class_members["on_message"] = kind.on_message
+    if enclose(kind) is not kind:  # only the twin has the tasks
+        class_members["_dl_find_failure"] = kind._dl_find_failure
     methods = tuple(name for name, member in class_members.items() if mirrors.is_method(member))
     words = tuple(mistakes.mentioned([kind]))
     return methods, tuple(class_members.keys() - methods), words, find_async_handler(kind)
@@ -212,11 +222,24 @@ def outline(kind: type[Node]) -> Parts:
 def _use(node: Node, kind: type[Node], name: str, is_call: bool, /, *args: object, **named: object) -> object:
     member = next(vars(base)[name] for base in enclose(kind).__mro__ if name in vars(base))
     bound = member.__get__(node, type(node)) if hasattr(member, "__get__") else member
-    result = bound(*args, **named) if is_call else bound
-    run_new_tasks(node)
+    with contextlib.nullcontext() if enclose(kind) is kind else _isolated_step(node):
+        result = bound(*args, **named) if is_call else bound
+        run_new_tasks(node)
     if node._dl_stage.in_search and node._dl_tasks is not None and node._dl_tasks.runners:
         raise TypeError(CANNOT_WAIT.format(f"{kind.__name__} has a task"))
     return result
+
+
+@contextlib.contextmanager
+def _isolated_step(node: Node) -> Iterator[None]:
+    stage = node._dl_stage
+    outer_node, stage.stepping = stage.stepping, node
+    try:
+        with isolation.isolated():
+            isolation.enter(stage, has_tasks=True)
+            yield
+    finally:
+        stage.stepping = outer_node
 
 
 class Twins:
@@ -230,7 +253,7 @@ class Twins:
 
     def _begin(self, *setting: object) -> None:
         for half in self.stage.twins.values() if self.stage else ():
-            end_tasks(half.node, is_watched=False)
+            end_node(half.node)
         self.stage = TwinStage(self.link, setting)
 
     def _twin(
@@ -240,9 +263,10 @@ class Twins:
         assert stage is not None
         if fresh is not None:
             if name in stage.twins:  # it has crashed
-                end_tasks(stage.twins[name].node, is_watched=False)
+                end_node(stage.twins[name].node)
             node = object.__new__(fresh)
             node._dl_id, node._dl_stage, node._dl_tasks = name, stage, None
+            node._dl_params = Params(stage.params)
             node._dl_peers = tuple(other for other in stage.servers if other != name)
             node_class: type = fresh
             node._dl_has_sizes = mistakes.sizes_messages(node_class)
@@ -309,8 +333,10 @@ class Nodes:
         in_search = isinstance(stage, ExploredStage)
         if stage is not self._stage:
             self._stage, self._halves = stage, {}
-            params = tuple((name, packed(value)) for name, value in vars(stage.params).items())
-            self.link.ask("begin", tuple(stage.names), stage.servers, tuple(stage.senders), params, in_search)
+            given = stage.params
+            params = tuple((name, packed(value)) for name, value in given.values.items())
+            ids = tuple(stage.names), stage.servers, tuple(stage.senders)
+            self.link.ask("begin", *ids, params, given.own, given.reserved, in_search)
         half = self._halves.get(node.id)
         if half is None or half.node is not node:
             half = self._halves[node.id] = Half(node, in_search)

@@ -32,6 +32,8 @@ from distlab._histories.transactions import events_of_schedule, events_of_transa
 if TYPE_CHECKING:
     from pandas import DataFrame
 
+CELL = ["number", "count", "kind"]  # the fields of a value
+
 
 class History:
     """The operations that clients executed on a system: what they called, when, and the answers.
@@ -125,6 +127,15 @@ class History:
         number, count, kind = int(cell["number"]), int(cell["count"]), int(cell["kind"])
         if kind == LIST:
             return [self.value(v) for v in self.elements[number : number + count]]
+        return self._decode(number, count, kind, ())
+
+    def _decode(self, number: int, count: int, kind: int, elements: Sequence[tuple[int, int, int]]) -> Any:
+        """The Python value of a cell. `elements` has the fields CELL of each element of a list."""
+        if kind == LIST:
+            return [
+                cell[0] if cell[2] == INT else self._decode(*cell, elements)
+                for cell in elements[number : number + count]
+            ]
         if kind == TEXT:
             if self._texts is None:
                 self._texts = [plain(t) for t in self.texts]
@@ -225,10 +236,19 @@ class History:
         """The operations as a pandas DataFrame, with times in nanoseconds."""
         import pandas
 
-        frame = pandas.DataFrame([op[1:] for op in self], columns=list(COLUMNS))
+        rows = self.array
+        columns = {
+            "process": rows["process"].astype("int64"),
+            "f": np.array(self.texts, object)[rows["f"]],
+            "outcome": np.array(OUTCOMES, object)[rows["outcome"]],
+            "call": rows["call"].astype("int64"),
+            "ret": pandas.arrays.IntegerArray(rows["ret"].astype("int64"), rows["ret"] == NEVER),
+        }
+        elements = self.elements[CELL].tolist()
         for name in ("key", "argument", "result"):
-            frame[name] = pandas.Series([op[COLUMNS.index(name) + 1] for op in self], dtype=object)
-        return frame.astype({"process": "int64", "call": "int64", "ret": "Int64"})
+            values = [self._decode(*cell, elements) for cell in rows[name][CELL].tolist()]
+            columns[name] = pandas.Series(values, dtype=object)
+        return pandas.DataFrame({name: columns[name] for name in COLUMNS})
 
     _table_columns = step_columns  # for dl.table(history)
 

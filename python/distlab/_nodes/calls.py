@@ -93,7 +93,7 @@ async def gather(
             tasks.end_wait(wait, None, None)
             return []
     elif callable(need):
-        wait = Gathering(lambda gathering: need(list(gathering.replies)))
+        wait = Gathering(_make_function_test(need))
         if not asked and need([]):
             return []
         if not asked and timeout is None:
@@ -119,6 +119,19 @@ def _list_destinations(dests: Iterable[str]) -> list[str]:
         repeated = Counter(asked).most_common(1)[0][0]
         raise ValueError(f"gather would ask {repeated} twice and count it twice; name each node once")
     return sorted(asked) if isinstance(dests, (set, frozenset)) else asked
+
+
+def _make_function_test(need: Callable[[list[Message]], object]) -> Callable[[Gathering], object]:
+    """Return a test that calls `need` with a list of its own, which grows by each reply."""
+    shown: list[Message] = []
+
+    def is_enough(gathering: Gathering) -> object:
+        shown.append(gathering.replies[-1])
+        if len(shown) != len(gathering.replies):  # the function has changed the list
+            shown[:] = gathering.replies
+        return need(shown)
+
+    return is_enough
 
 
 def _make_quorum_test(need: Any, node_ids: tuple[str, ...]) -> Callable[[set[str]], bool]:

@@ -11,11 +11,11 @@ import numpy as np
 from distlab import _core
 from distlab._base import draws, policy_text, tracebacks
 from distlab._base.aliases import Array, JsonObject
-from distlab._base.checks import nearest, plural, warn
+from distlab._base.checks import plural, warn
 from distlab._base.notices import about_own_code
 from distlab._nodes.disk import GroupCommitDisk, UnreadDisk
 from distlab._nodes.errors import NodeError
-from distlab._nodes.node import Params
+from distlab._nodes.parameters import GivenParams
 from distlab._nodes.stage import Stage
 from distlab._nodes.trace import NodeTrace, resolve_bodies
 from distlab._policies.reading import NODE
@@ -66,17 +66,6 @@ class DesignStage(Stage):
         return NodeTrace(rows, schema, model=_core.HOSTED_STORE, about=about)
 
 
-class DesignParams(Params):
-    """The parameters of a design, with the test bed's ``nodes`` and ``value_size``."""
-
-    def __getattr__(self, name: str) -> Any:
-        if name.startswith("_"):
-            raise AttributeError(name)
-        near = nearest(name, self)
-        hint = f"did you mean {near!r}?" if near else f"give it with dl.setup(..., {name}=...)"
-        raise AttributeError(f"the design has no parameter {name!r}; {hint}")
-
-
 class DesignAdapter:
     """Gives the core the node classes of a design for one call. Collects a run's NodeError in `errors`."""
 
@@ -104,12 +93,13 @@ class DesignAdapter:
             params=node_params,
             invariants=(),
             promises={},
+            options={},
             exam=lambda: (None, None),
             _as_maelstrom=False,
         )
         values = {"nodes": nodes, "value_size": value_size}
         stage = DesignStage(cluster, disk=GroupCommitDisk if may_restart else UnreadDisk, values=values)
-        stage.params = DesignParams(values | node_params, list(node_params))
+        stage.params = GivenParams(values | node_params, list(node_params), is_design=True)
         reads_go_to = getattr(classes[0], "reads_go_to", USUAL_STATE)
         return stage.host, reads_go_to, getattr(classes[0], "writes_go_to", USUAL_STATE)
 

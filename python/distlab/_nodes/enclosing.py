@@ -8,13 +8,12 @@ resumes a task.
 from __future__ import annotations
 
 import functools
+import inspect
 from collections.abc import Callable
-from types import CoroutineType
 from typing import TYPE_CHECKING, Any
 
 from distlab._nodes import mistakes
 from distlab._nodes.node import Node
-from distlab._nodes.restarts import restart_main_loop
 from distlab._nodes.tasks import Task, Tasks, start_handler
 
 if TYPE_CHECKING:
@@ -25,7 +24,6 @@ class _EnclosedTasks(Tasks):
     """Tasks whose replies and timers first pass through the handlers of the node's class."""
 
     is_in_step = False
-    is_restarting = False
 
     def deliver(self, message: Message) -> object:
         return self.node.on_message(message)
@@ -62,21 +60,15 @@ def run_new_tasks(node: Node) -> None:
         _take_step(node, lambda: None)
 
 
-class _RestartsMainLoop(Node):
-    """The default restart of an enclosed main loop, whose ``on_start`` no longer returns its coroutine."""
-
-    __slots__ = ()
-
-    def on_restart(self) -> Any:
-        _enclosed_tasks_of(self).is_restarting = True
-        return self.on_start()
-
-
-def _start(node: Node, on_start: Callable[[], object]) -> object:
-    tasks = _enclosed_tasks_of(node)
-    is_restarting, tasks.is_restarting = tasks.is_restarting, False
-    result = on_start()
-    return restart_main_loop(node, result) if is_restarting and type(result) is CoroutineType else result
+def _may_wait(kind: type) -> bool:
+    """Whether a class of nodes has an ``async def``, also under a decorator, or names ``create_task``."""
+    members = [member for base in kind.__mro__ if base not in Node.__mro__ for member in vars(base).values()]
+    for member in members:
+        function = inspect.unwrap(member) if inspect.isfunction(member) else member
+        if inspect.iscoroutinefunction(member) or inspect.iscoroutinefunction(function):
+            return True
+    is_inherited = getattr(kind, "create_task", None) is Node.create_task
+    return is_inherited and "create_task" in mistakes.mentioned([kind])
 
 
 def enclose(kind: type) -> type[Node]:
@@ -86,11 +78,11 @@ def enclose(kind: type) -> type[Node]:
 
 @functools.lru_cache(maxsize=64)
 def _enclose_once(kind: Any) -> type[Node]:
-    if not mistakes.may_wait(kind):
+    if not _may_wait(kind):
         return kind
 
     def on_start(node: Node) -> object:
-        return _take_step(node, _start, node, functools.partial(kind.on_start, node))
+        return _take_step(node, kind.on_start, node)
 
     def on_restart(node: Node) -> object:
         return _take_step(node, super(enclosed, node).on_restart)
@@ -107,7 +99,6 @@ def _enclose_once(kind: Any) -> type[Node]:
             return _take_step(node, Tasks.fire, tasks, name)
         return _take_step(node, kind.on_timer, node, name)
 
-    has_main_loop = mistakes.is_async(kind.on_start)
     handlers = {handler.__name__: handler for handler in (on_start, on_restart, on_message, on_timer)}
-    enclosed: Any = type(kind.__name__, (kind, _RestartsMainLoop) if has_main_loop else (kind,), handlers)
+    enclosed: Any = type(kind.__name__, (kind,), handlers)
     return enclosed

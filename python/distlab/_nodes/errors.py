@@ -6,7 +6,7 @@ import traceback
 from typing import TYPE_CHECKING
 
 from distlab._base.node_error import NodeError as NodeError  # noqa: PLC0414
-from distlab._base.tracebacks import place, summary, traceback_of, user_frames
+from distlab._base.tracebacks import place_in, summary, traceback_of, user_frames
 from distlab._nodes import foreign_waits, forgotten_awaits
 
 if TYPE_CHECKING:
@@ -25,13 +25,15 @@ def make_node_error(error: BaseException, node: Node, event: str, time: float, h
     text += f"\n  {hint}" if hint else ""
     result = NodeError()
     node_frames = [entry for entry in entries if entry.tb_frame.f_locals.get("self") is node] or entries
-    where = (node_frames[-1].tb_frame.f_code, node_frames[-1].tb_lineno) if node_frames else None
+    where = None
     if isinstance(error, forgotten_awaits.ForgottenAwaitError):
         where = error.place
+    elif node_frames:
+        code = node_frames[-1].tb_frame.f_code
+        where = code.co_filename, node_frames[-1].tb_lineno, code.co_name
     if where is not None:
-        code, result.line = where
-        result.file = code.co_filename
-        text += f"\n  {place(code, result.line)}"
+        result.file, result.line, _ = where
+        text += f"\n  {place_in(*where)}"
     result.args = (text,)
     result.node, result.event, result.time, result.error = node.id, event, time, error
     return result.with_traceback(traceback_of(entries))

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+import contextlib
 import functools
 import inspect
 import sys
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable, Iterator
 from types import FrameType
-from typing import TYPE_CHECKING, Any, NoReturn
+from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
     from distlab._nodes.tasks import Tasks
@@ -36,43 +37,47 @@ class ForeignWaitError(TypeError):
 
 
 class _RefusingLoop:
-    """Stands in for the running loop of asyncio during a step, so that a real one gets no work."""
+    """Stands in for the running loop of asyncio, so that a real one gets no work from a node."""
 
-    def __init__(self, tasks: Tasks) -> None:
-        self._tasks = tasks
+    def __init__(self, find_tasks: Callable[[], Tasks | None], outer_loop: object) -> None:
+        self._find_tasks = find_tasks
+        self._outer_loop = outer_loop
 
-    def __getattr__(self, name: str) -> NoReturn:
-        self._tasks.mistake = self._tasks.mistake or make_error()
-        raise self._tasks.mistake
+    def __getattr__(self, name: str) -> Any:
+        tasks = self._find_tasks()
+        if tasks is None and self._outer_loop is not None:  # between steps, as for a progress bar
+            return getattr(self._outer_loop, name)
+        error = make_error()
+        if tasks is not None:
+            tasks.fail(error)
+        raise error
 
 
-def shut_out_asyncio(tasks: Tasks) -> Any:
-    """Make every use of asyncio's loop in this thread fail. Return what `restore_asyncio` needs."""
+def get_loop() -> object:
+    """Return the running loop of asyncio, which must be imported, or None."""
+    return sys.modules["asyncio"]._get_running_loop()
+
+
+@contextlib.contextmanager
+def without_loop(find_tasks: Callable[[], Tasks | None]) -> Iterator[None]:
+    """Make every use of asyncio's loop by a node fail. `find_tasks` gives those of the node that steps."""
     asyncio = sys.modules["asyncio"]
-    outer_loop = asyncio._get_running_loop()
-    kind: type = type(tasks.node)
-    if outer_loop is None and not tasks.runners and not _has_async_handler(kind):
-        return None  # a plain handler may finish a coroutine of its own with asyncio.run
-    asyncio._set_running_loop(_RefusingLoop(tasks))
-    if outer_loop is None:
-        return None
+    outer_loop = get_loop()
     hooks = sys.get_asyncgen_hooks()  # through them, the loop would finish a node's async generators
-    sys.set_asyncgen_hooks(None, None)
-    return outer_loop, hooks
+    try:
+        asyncio._set_running_loop(_RefusingLoop(find_tasks, outer_loop))
+        sys.set_asyncgen_hooks(None, None)
+        yield
+    finally:
+        sys.set_asyncgen_hooks(*hooks)
+        asyncio._set_running_loop(outer_loop)
 
 
 @functools.lru_cache(maxsize=64)
-def _has_async_handler(kind: type) -> bool:
-    return any(inspect.iscoroutinefunction(getattr(kind, name)) for name in dir(kind) if name[:3] == "on_")
-
-
-def restore_asyncio(saved: Any) -> None:
-    """Undo `shut_out_asyncio`."""
-    outer_loop = None
-    if saved is not None:
-        outer_loop, hooks = saved
-        sys.set_asyncgen_hooks(*hooks)
-    sys.modules["asyncio"]._set_running_loop(outer_loop)
+def has_async_handler(kind: type) -> bool:
+    """Whether one of the handlers of a class of nodes is an ``async def``."""
+    handlers = (inspect.getattr_static(kind, name) for name in dir(kind) if name.startswith("on_"))
+    return any(map(inspect.iscoroutinefunction, handlers))
 
 
 def make_error() -> ForeignWaitError:

@@ -8,14 +8,12 @@ from typing import Any, NoReturn
 from distlab import _core
 from distlab._base.checks import nearest, short
 from distlab._nodes.message import pack
-from distlab._nodes.node import Node
+from distlab._nodes.node import OPTIONAL_METHODS, Node
 from distlab._nodes.snapshot import find_changes, take_snapshot
 
 Invariant = Callable[[Mapping[str, Any]], object]
 # Gives the true time, and `now` and `wall` of the node with this id, in s.
 ReadClocks = Callable[[str], tuple[float, float, float]]
-# The methods of Node whose names a class may use itself.
-YIELDING_NAMES = ("agree", "work", "record", "stop", "sleep", "call", "gather", "create_task")
 CLOCKS = ("now", "wall")
 EXPOSED_ATTRIBUTES = ("node_ids", "peers", "params")  # the attributes of Node that a View exposes
 
@@ -42,7 +40,8 @@ class View:
             raise AttributeError(name)
         node_class = type(self._node)
         is_user_member = not hasattr(Node, name) or (
-            name in (*YIELDING_NAMES, *CLOCKS) and getattr(node_class, name, None) is not getattr(Node, name)
+            name in (*OPTIONAL_METHODS, *CLOCKS)
+            and getattr(node_class, name, None) is not getattr(Node, name)
         )
         if name in EXPOSED_ATTRIBUTES or (hasattr(node_class, name) and is_user_member):
             return getattr(self._node, name)

@@ -1,10 +1,12 @@
-"""Mistakes in a class of nodes or in the keywords of a cluster that can be found before it runs."""
+"""Mistakes in a class of nodes or in the keywords of a cluster that can be found before it runs.
+
+The names that occur in a class tell a misspelt keyword from a parameter of its own.
+"""
 
 from __future__ import annotations
 
 import contextlib
 import difflib
-import dis
 import functools
 import inspect
 from collections.abc import Container, Iterable, Iterator
@@ -22,7 +24,6 @@ if TYPE_CHECKING:
 
 ALIKE = 0.85  # the least similarity (difflib's ratio) of a typo; "los" and "loss" are just above it
 SIZE_METHOD = "message_size"
-MIX_OPTIONS = ("read_fraction", "cas_fraction")
 _ARGUMENTS = {"on_start": (), "on_restart": (), "on_message": ("message",), "on_timer": ("name",)}
 _OTHER_NAMES = {
     "oninit": "on_start",
@@ -103,13 +104,9 @@ def _find_near_name(name: str, known: Iterable[str], ratio: float = ALIKE) -> st
     return by_bare_name[matches[0]] if matches else None
 
 
-def mentioned(objects: Iterable[object], *, with_texts: bool = True) -> set[str]:
+def mentioned(objects: Iterable[object]) -> set[str]:
     """Return the names in these classes and functions and in those they call, and their string constants."""
-    return {word for _, words in _find_functions(objects, with_texts) for word in words}
-
-
-def _find_functions(objects: Iterable[object], with_texts: bool) -> Iterator[tuple[FunctionType, set[str]]]:
-    """Yield the functions in these classes and functions, and those they call, each with its words."""
+    words: set[str] = set()
     todo = list(objects)
     seen = set()
     while todo:
@@ -124,48 +121,23 @@ def _find_functions(objects: Iterable[object], with_texts: bool) -> Iterator[tup
         elif isinstance(item, (property, staticmethod, classmethod)):
             todo.append(item.fget if isinstance(item, property) else item.__func__)
         elif isinstance(item, FunctionType):
-            function_words = _collect_words(item.__code__, with_texts)
-            yield item, function_words
+            function_words = _collect_words(item.__code__)
+            words |= function_words
             used = [item.__globals__.get(word) for word in function_words]
             used.append(getattr(item, "__wrapped__", None))
             for cell in item.__closure__ or ():
                 with contextlib.suppress(ValueError):  # a variable that is assigned later
                     used.append(cell.cell_contents)
             todo += [other for other in used if isinstance(other, FunctionType)]
+    return words
 
 
-def reads_parameter(objects: Iterable[object], name: str) -> bool:
-    """Return whether these classes and functions read `name` from ``params``, and not merely mention it."""
-    functions = _find_functions(objects, with_texts=True)
-    return any(name in words and _follows_params(function.__code__, name) for function, words in functions)
-
-
-def _follows_params(code: CodeType, name: str) -> bool:
-    """Whether `name` comes right after ``params``, or after a variable to which that was assigned."""
-    aliases = {"params"}
-    follows_alias = False
-    for instruction in dis.get_instructions(code):
-        argument = instruction.argval
-        if instruction.opname == "EXTENDED_ARG" or (follows_alias and argument == "get"):
-            continue
-        if isinstance(argument, CodeType) and _follows_params(argument, name):
-            return True
-        # From Python 3.13 on, one instruction can name two variables.
-        words = argument if isinstance(argument, tuple) and argument else (argument,)
-        if follows_alias and words[0] == name:
-            return True
-        if follows_alias and instruction.opname.startswith(("STORE_FAST", "STORE_DEREF")):
-            aliases.add(words[0])
-        follows_alias = words[-1] in aliases
-    return False
-
-
-def _collect_words(code: CodeType, with_texts: bool) -> set[str]:
+def _collect_words(code: CodeType) -> set[str]:
     words = set(code.co_names)
     for value in code.co_consts:
         if isinstance(value, CodeType):
-            words |= _collect_words(value, with_texts)
-        elif with_texts and isinstance(value, str):
+            words |= _collect_words(value)
+        elif isinstance(value, str):
             words.add(value)
     return words
 
@@ -179,68 +151,11 @@ def list_unread_conditional(cluster: Cluster, names: Iterable[str]) -> list[str]
     return [name for name in conditional if name not in mentioned_names]
 
 
-def is_async(member: object) -> bool:
-    """Whether a member of a class is an ``async def``, also under a decorator."""
-    if inspect.iscoroutinefunction(member):
-        return True
-    return inspect.isfunction(member) and inspect.iscoroutinefunction(inspect.unwrap(member))
-
-
-@functools.lru_cache(maxsize=64)
-def may_wait(kind: type) -> bool:
-    """Whether a class of nodes has an ``async def``, or starts tasks."""
-    members = [member for base in kind.__mro__ if base not in Node.__mro__ for member in vars(base).values()]
-    if any(map(is_async, members)):
-        return True
-    is_inherited = getattr(kind, "create_task", None) is Node.create_task
-    return is_inherited and "create_task" in mentioned([kind], with_texts=False)
-
-
-def _has_size_method(kind: type) -> bool:
-    method = inspect.getattr_static(kind, SIZE_METHOD, None)
-    return isinstance(method, FunctionType) and _accepts_arguments(method, 1)
-
-
 @functools.lru_cache(maxsize=64)
 def sizes_messages(kind: type) -> bool:
-    """Whether the cluster calls this class's method ``message_size`` to get the size of its messages.
-
-    A class whose own code calls ``message_size`` is taken to use it as a helper, and the cluster ignores it.
-    This keeps classes working that were written before the name was reserved.
-    """
-    if not _has_size_method(kind):
-        return False
-    bases = [base for base in kind.__mro__ if base not in Node.__mro__]
-    others = [member for base in bases for name, member in vars(base).items() if name != SIZE_METHOD]
-    return SIZE_METHOD not in mentioned(member for member in others if not isinstance(member, type))
-
-
-def check_size_methods(nodes: Iterable[object]) -> Iterator[Notice]:
-    """Yield a notice for each class whose ``message_size`` is ignored; see `sizes_messages`."""
-    for kind in dict.fromkeys(node for node in nodes if isinstance(node, type)):
-        if _has_size_method(kind) and not sizes_messages(kind):
-            sentence = (
-                f"{kind.__name__} uses {SIZE_METHOD} itself, so that method does not set the size of its "
-                "messages; if it should, let it and your handlers call a method of another name"
-            )
-            yield about_own_code("nodes", sentence)
-
-
-def find_own_mix_names(cluster: Cluster, given: Container[str]) -> list[str]:
-    """Return the names from MIX_OPTIONS that are in `given` and that a node's code mentions.
-
-    They are treated as user parameters, not workload options, because older user code already has such names.
-    """
-    classes = tuple({node: None for node in cluster.nodes if isinstance(node, type)})
-    return [name for name in MIX_OPTIONS if name in given and name in mentioned_by_code(classes)]
-
-
-def mentioned_by_code(code: tuple[object, ...]) -> set[str]:
-    """Like `mentioned`, but remembers the answers for the latest classes and functions."""
-    return _mentioned_cached(tuple(item for item in code if isinstance(item, (type, FunctionType))))
-
-
-_mentioned_cached = functools.lru_cache(maxsize=16)(mentioned)
+    """Whether this class has a method ``message_size``, which gives the size of its messages."""
+    method = inspect.getattr_static(kind, SIZE_METHOD, None)
+    return isinstance(method, FunctionType) and _accepts_arguments(method, 1)
 
 
 def assumes_steady_clocks(cluster: Cluster) -> bool:

@@ -44,10 +44,6 @@ class Random(RandomOfRun):
         """A number from 0 to below 1."""
         return self._host.random()
 
-    def uniform(self, low: float, high: float) -> float:
-        """A number from low to high."""
-        return low + (high - low) * self.random()
-
     def _choose_below(self, count: int) -> int:
         """An integer from 0 to below count, which may be too large for the host."""
         if count < 2**self.HOST_BITS:
@@ -61,13 +57,13 @@ class Random(RandomOfRun):
         values = range(start) if stop is None else range(start, stop, step)
         return values[self._choose_below(max(0, -((values.start - values.stop) // values.step)))]
 
-    def randint(self, low: int, high: int) -> int:
-        """An integer from low to high, both included."""
-        return self.randrange(low, high + 1)
+    def randint(self, a: int, b: int) -> int:
+        """An integer from a to b, both included."""
+        return self.randrange(a, b + 1)
 
-    def choice(self, values: Iterable[T]) -> T:  # type: ignore[override]
+    def choice(self, seq: Iterable[T]) -> T:  # type: ignore[override]
         """One of the values. A set is sorted first."""
-        values = _list_in_fixed_order(values)
+        values = _list_in_fixed_order(seq)
         return values[self.randrange(len(values))]
 
     def choices(  # type: ignore[override]
@@ -81,15 +77,15 @@ class Random(RandomOfRun):
         """k of the values, each drawn from all of them. A set is sorted first."""
         return super().choices(_list_in_fixed_order(population), weights, cum_weights=cum_weights, k=k)
 
-    def shuffle(self, values: MutableSequence[T]) -> None:
+    def shuffle(self, x: MutableSequence[T]) -> None:
         """Put a list in random order."""
-        for k in range(len(values) - 1, 0, -1):
+        for k in range(len(x) - 1, 0, -1):
             j = self.randrange(k + 1)
-            values[k], values[j] = values[j], values[k]
+            x[k], x[j] = x[j], x[k]
 
-    def sample(self, values: Iterable[T], k: int, *, counts: Iterable[int] | None = None) -> list[T]:
+    def sample(self, population: Iterable[T], k: int, *, counts: Iterable[int] | None = None) -> list[T]:
         """k of the values, none of them twice. A set is sorted first. `counts` repeats each value."""
-        pool = _list_in_fixed_order(values)
+        pool = _list_in_fixed_order(population)
         if counts is not None:
             pool = [value for value, count in zip(pool, counts, strict=True) for _ in range(count)]
         size = len(pool)
@@ -125,6 +121,7 @@ def _list_spread(method: str, *args: float, **named: float) -> list[float]:
 
 
 def _make_searched(method: str) -> Callable[..., Any]:
+    @functools.wraps(getattr(random.Random, method))
     def draw(self: SearchedRandom, *args: float, **named: float) -> float:
         return self._pick(_list_spread(method, *args, **named))
 

@@ -6,7 +6,6 @@ from collections.abc import Iterable
 from typing import TYPE_CHECKING, Any
 
 from distlab._base.checks import integer, one_of, short
-from distlab._nodes import mistakes
 from distlab._nodes.invariants import name_of
 
 if TYPE_CHECKING:
@@ -24,27 +23,12 @@ def take_promises(cluster: Cluster, keywords: dict[str, Any]) -> dict[str, Any]:
     """Remove the assumptions and promises from `keywords`, and return those that are not off, checked."""
     stated = {}
     for name in KEYWORDS:
-        if name in keywords and not _is_own_parameter(cluster, name, keywords[name]):
-            value = keywords.pop(name)
-            if value is not None and (checked := _check(cluster, name, value)):
-                stated[name] = checked
+        value = keywords.pop(name, None)
+        if value is not None and (checked := _check(cluster, name, value)):
+            stated[name] = checked
     if "settled" in stated and keywords.get("heal_time") in (0, "0", "0s"):
         raise ValueError("settled is checked after the faults have ended, so it needs a heal_time above 0")
     return stated
-
-
-def _is_own_parameter(cluster: Cluster, name: str, value: object) -> bool:
-    """Whether the user's code has a parameter of this name, as code that is older than the keyword may.
-
-    No parameter could ever be called `progress`. Many nodes have an attribute `settled`, so functions given
-    under that name are conditions, unless the code reads them from ``params``.
-    """
-    if name == "progress":
-        return False
-    classes = dict.fromkeys(node for node in cluster.nodes if isinstance(node, type))
-    if name == "settled" and _are_functions(value) and value:
-        return mistakes.reads_parameter((*classes, *cluster.invariants), name)
-    return name in mistakes.mentioned_by_code((*classes, *cluster.invariants))
 
 
 def _are_functions(value: object) -> bool:

@@ -20,7 +20,6 @@ from distlab._inputs.user_code import own_results
 from distlab._inputs.user_code.own import OwnModel
 from distlab._inputs.user_code.own_code import Code
 from distlab._inputs.user_code.own_definition import Definition, Parameter
-from distlab._nodes import mistakes
 from distlab._nodes.node import Node
 
 Kind = Literal["sum", "latest", "samples", "share", "series"]
@@ -109,9 +108,8 @@ def _read_classes(classes: tuple[type, ...], _entries_text: str) -> Declaration:
     declaring = [kind for kind in classes if _list_entries(kind)]
     if not declaring:
         return Declaration({})
-    recording = [kind for kind in classes if getattr(kind, "record", None) is Node.record]
-    if "record" not in mistakes.mentioned(recording, with_texts=False):
-        return Declaration({}, ("RESULTS counts only if a method of a node calls self.record",))
+    if all(getattr(kind, "record", None) is not Node.record for kind in classes):
+        return Declaration({}, ("RESULTS counts only in a class that has no record of its own",))
     results: dict[str, Declared] = {}
     problems = []
     for kind in declaring:

@@ -1,89 +1,108 @@
-"""The default restart of a node whose ``on_start`` is an ``async def``.
+"""The default restart of a node.
 
-A plain ``on_start`` runs on an empty state, and the persisted attributes are put back afterwards. A main loop
-has no afterwards: it may read, change and persist an attribute before it first waits. So it starts with the
-persisted attributes, and the assignments that would give them their initial values are skipped.
-After a wait, an initial value cannot be told from a new one. Such an assignment takes effect, with a warning.
+``on_start`` runs on an empty state until it returns or first waits. Then the persisted attributes are put
+back. Where that would lose what is on disk, or might not be what the code means, the restart is refused.
 """
 
 from __future__ import annotations
 
 import functools
 from collections.abc import Callable, Coroutine
+from types import CoroutineType
 from typing import TYPE_CHECKING, Any
 
-from distlab._base.checks import warn
-from distlab._base.notices import about_own_code
-from distlab._nodes.tasks import Task, tasks_of
+from distlab._nodes.tasks import Task, Tasks, start_handler, tasks_of
 
 if TYPE_CHECKING:
     from distlab._nodes.node import Node
 
+ACTIONS = ("persist", "send", "agree", "record")  # through these, a value leaves the node
+ACTS_EARLY = (
+    "after a restart, on_start calls {action} before its first wait, while the persisted self.{name} still "
+    "has its initial value; write await self.sleep(0) after the initial values, or define on_restart"
+)
+OVERWRITES = (
+    "after a restart, {task} overwrites the persisted self.{name}; give self.{name} its initial value in "
+    "on_start, before any wait, or define on_restart"
+)
 
-def restart_main_loop(node: Node, loop: Coroutine[Any, Any, Any]) -> Task[Any]:
+
+def start_again(node: Node) -> object:
+    """Restart a node that has only its persisted attributes. Return what `start_handler` does.
+
+    If ``on_start`` calls ``persist``, attributes that are already on disk keep their stored values.
+    """
+    stage = node._dl_stage
+    persisted = dict(vars(node))
+    vars(node).clear()
+    stage.sheltered = persisted
+    try:
+        result = node.on_start()
+        if type(result) is CoroutineType:
+            result = _start_main_loop(node, result, list(persisted))
+    finally:
+        stage.sheltered = {}
+    uninitialised = [name for name in persisted if name not in vars(node) and not hasattr(type(node), name)]
+    vars(node).update(persisted)
+    if uninitialised and node._dl_tasks is not None:
+        for runner in node._dl_tasks.runners:
+            runner.coroutine = _WatchedCoroutine(runner.coroutine, node._dl_tasks, uninitialised)
+    return result if isinstance(result, Task) else start_handler(node, result)
+
+
+def _start_main_loop(node: Node, loop: Coroutine[Any, Any, Any], persisted: list[str]) -> Task[Any]:
     """Run the coroutine of ``on_start`` up to its first wait, and return its task.
 
-    An assignment to a persisted attribute is skipped if it is the first use of that attribute.
+    What a loop does until then may be its first turn, which was to go on from the persisted attributes.
     """
     tasks = tasks_of(node)
-    tasks.unused_since_restart = set(vars(node))
-    task: Task[Any] = _track_attributes(node, False, tasks.start, loop)
-    if tasks.unused_since_restart and not task.done():
-        task._runner.coroutine = _TrackedLoop(node, loop)
+    stage = node._dl_stage
+    used: set[str] = set()
+    node._dl_stage = _Observed(stage, used)
+    try:
+        task = tasks.start(loop)
+    finally:
+        node._dl_stage = stage
+    actions = [action for action in ACTIONS if action in used]
+    initialised = [name for name in persisted if name in vars(node)]
+    if actions and initialised and not task.done():
+        tasks.fail(RuntimeError(ACTS_EARLY.format(action=actions[0], name=initialised[0])))
     return task
 
 
-def _track_attributes(node: Node, has_waited: bool, step: Callable[[Any], Any], argument: object) -> Any:
-    """Take a step of the main loop, and notice its first use of each persisted attribute."""
-    if not tasks_of(node).unused_since_restart:
-        return step(argument)
-    kind: Any = type(node)
-    node.__class__ = _make_restarting_class(kind, has_waited)
-    try:
-        return step(argument)
-    finally:
-        node.__class__ = kind
+class _Observed:
+    """Stands for a stage or its host, and adds the names of the members that a node uses to `used`."""
 
-
-class _TrackedLoop:
-    """Stands for the coroutine of a main loop that has waited before it used all persisted attributes."""
-
-    def __init__(self, node: Node, loop: Coroutine[Any, Any, Any]) -> None:
-        self._loop = loop
-        self.send = functools.partial(_track_attributes, node, True, loop.send)
-        self.throw = functools.partial(_track_attributes, node, True, loop.throw)
+    def __init__(self, target: object, used: set[str]) -> None:
+        self._target = target
+        self._used = used
 
     def __getattr__(self, name: str) -> Any:
-        return getattr(self._loop, name)
+        self._used.add(name)
+        member = getattr(self._target, name)
+        return _Observed(member, self._used) if name == "host" else member
 
 
-class _Unannounced:
-    """Keeps a subclass from the ``__init_subclass__`` of the user's class."""
+class _WatchedCoroutine:
+    """Stands for a coroutine that a restart has begun, and fails the step if it assigns one of `names`.
 
-    __slots__ = ()
+    These are persisted attributes that have got no initial value yet, so an assignment may be meant as one.
+    """
 
-    def __init_subclass__(cls) -> None:
-        pass
+    def __init__(self, coroutine: Any, tasks: Tasks, names: list[str]) -> None:
+        self._name = getattr(coroutine, "__name__", "a task")
+        self._tasks = tasks
+        self._names = names
+        self.send = functools.partial(self._resume, coroutine.send)
+        self.throw = functools.partial(self._resume, coroutine.throw)
+        self.close = coroutine.close
 
-
-@functools.lru_cache(maxsize=64)
-def _make_restarting_class(kind: Any, has_waited: bool) -> Any:
-    def read(node: Any, name: str) -> Any:
-        if not name.startswith("_dl_"):
-            node._dl_tasks.unused_since_restart.discard(name)
-        return kind.__getattribute__(node, name)
-
-    def assign(node: Any, name: str, value: object) -> None:
-        if name in node._dl_tasks.unused_since_restart:
-            node._dl_tasks.unused_since_restart.remove(name)
-            if not has_waited:
-                return
-            sentence = (
-                f"after a restart, on_start waited and then overwrote the persisted self.{name} unread; "
-                f"give self.{name} its initial value before the first await"
-            )
-            warn(about_own_code(kind.__name__, sentence))
-        kind.__setattr__(node, name, value)
-
-    members = {"__slots__": (), "__getattribute__": read, "__setattr__": assign}
-    return type(kind)(kind.__name__, (_Unannounced, kind), members | {"__module__": kind.__module__})
+    def _resume(self, step: Callable[[Any], object], argument: object) -> object:
+        state = vars(self._tasks.node)
+        before = {name: state.get(name) for name in self._names}
+        try:
+            return step(argument)
+        finally:
+            for name, value in before.items():
+                if state.get(name) is not value:
+                    self._tasks.fail(RuntimeError(OVERWRITES.format(task=self._name, name=name)))

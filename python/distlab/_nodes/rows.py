@@ -18,7 +18,7 @@ from distlab._inputs.design import Axis
 from distlab._inputs.model import hosted
 from distlab._inputs.table import table
 from distlab._inputs.user_code.own import OwnModel
-from distlab._nodes import call_values, program
+from distlab._nodes import call_values, isolation, program
 from distlab._nodes.call_values import CLASSES, Splitter
 from distlab._nodes.disk import Disk
 from distlab._nodes.recorded import Declaration
@@ -134,7 +134,7 @@ class Nodes(NodeCode):
     @contextlib.contextmanager
     def session(self) -> Iterator[None]:
         """Let distributions draw from the rows, and warn of nodes that cannot be repeated."""
-        with draws.of_run(), repeatable.watching_nodes(self._classes):
+        with draws.of_run(), repeatable.watching_nodes(self._classes), isolation.isolated():
             yield
 
     def at(self, model: OwnModel, row: Array, pool: Sequence[Array]) -> _Prepared:

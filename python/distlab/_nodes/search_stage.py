@@ -18,14 +18,17 @@ from distlab._base import draws
 from distlab._nodes import agreement, errors, invariants, promises
 from distlab._nodes.disk import Disk, NotPlainError, describe_non_plain
 from distlab._nodes.message import check_body, pack, unpack
-from distlab._nodes.node import Node, Params
+from distlab._nodes.node import Node
 from distlab._nodes.node_random import SearchedRandom
 from distlab._nodes.sets import ORDER, Order, SortedFrozenset, SortedSet
+from distlab._nodes.snapshot import take_snapshot
 from distlab._nodes.stage import RESTART, START, TIMER, Stage
+from distlab._nodes.task_ending import end_node
 
 if TYPE_CHECKING:
     from distlab._nodes.cluster import Cluster
 
+PARAMS = "params"  # in the state of a node, the parameters whose copies it has changed
 CRASH = 4  # the event code that follows START, RESTART, MESSAGE and TIMER
 OUTCOMES_MAX = 60  # the most outcomes of one step, as in the core
 TRIES_MAX = 500  # the most combinations of draws that are tried for one step
@@ -214,22 +217,6 @@ class SortedDisk(Disk):
         return {name: decoded(value) for name, value in (_core.plain_decode(data) if data else {}).items()}
 
 
-class RecordingParams(Params):
-    """Records which parameters the nodes read. Other simulation settings have no effect on a search."""
-
-    def __init__(self, params: Params, read: set[str]) -> None:
-        vars(self).update(vars(params), _read=read)
-
-    def __getattribute__(self, name: str) -> Any:
-        object.__getattribute__(self, "__dict__").get("_read", set()).add(name)
-        return object.__getattribute__(self, name)
-
-    def get(self, name: str, default: Any = None) -> Any:
-        """A parameter, or the default if the cluster does not have it."""
-        self._read.add(name)
-        return super().get(name, default)
-
-
 class ExploredStage(Stage):
     """The nodes of a cluster in a search. The core calls ``outcomes`` and ``first_violated``."""
 
@@ -244,8 +231,7 @@ class ExploredStage(Stage):
             _refuse_async_handlers(node_class)
         self.random = SearchedRandom(self.host)
         self.begin(names, len(cluster.nodes))
-        self.params_read: set[str] = set()
-        self.params = RecordingParams(self.params, self.params_read)
+        self._given_forms: dict[str, object] = {}  # see `_list_changed_params`
         self.crashes = crashes
         self.order = Order()
         self.compares = compares  # whether statements are compared, after the cluster's invariants
@@ -418,10 +404,13 @@ class ExploredStage(Stage):
             raise ClockNeeded
         if host.said and not self.compares:
             raise StatementsNeeded
+        attributes = vars(self.nodes[k])
+        if changed_params := self._list_changed_params(self.nodes[k]):
+            attributes = attributes | {PARAMS: changed_params}
         try:
-            state = _core.plain_encode(dict(sorted(vars(self.nodes[k]).items())), pack, True)
+            state = _core.plain_encode(dict(sorted(attributes.items())), pack, True)
         except (TypeError, ValueError):
-            reasons = (describe_non_plain(name, value) for name, value in vars(self.nodes[k]).items())
+            reasons = (describe_non_plain(name, value) for name, value in attributes.items())
             raise NotSearchableError(
                 f"an exhaustive search copies the state of {self.classes[k].__name__} between steps, but "
                 f"after {self._event(event, text, src)}, {next(filter(None, reasons))}"
@@ -443,18 +432,32 @@ class ExploredStage(Stage):
         )
         return Outcome(after, tuple(host.sends), tuple(host.marks), tuple(host.draws), error)
 
+    def _list_changed_params(self, node: Node) -> dict[str, Any]:
+        """Return the node's copies of parameters that differ from what was given. They are state, too."""
+        changed = {}
+        for name, value in vars(node._dl_params).items():
+            if value is self.params.values[name]:  # nobody can change it
+                continue
+            if name not in self._given_forms:
+                self._given_forms[name] = _make_comparable(self.params.make_copy(name))
+            if _make_comparable(value) != self._given_forms[name]:
+                changed[name] = value
+        return dict(sorted(changed.items()))
+
     def _refuse_tasks(self, k: int) -> None:
         """Raise NotSearchableError if a task of node k is still waiting after its step."""
         tasks = self.nodes[k]._dl_tasks
         if tasks is not None and tasks.runners:
             reason = f"{self.classes[k].__name__} has the task {next(iter(tasks.runners)).name}"
-            self.end_tasks(is_watched=False)
+            end_node(self.nodes[k])
             raise NotSearchableError(CANNOT_WAIT.format(reason))
 
     def load(self, k: int, state: bytes) -> Node:
         """Replace the stage's node k with a new instance that has this state, and return it."""
         node = self.fresh(k)
-        vars(node).update(decoded(state))
+        attributes = decoded(state)
+        vars(node._dl_params).update(attributes.pop(PARAMS, None) or {})
+        vars(node).update(attributes)
         return node
 
     def _register_outcome(self, k: int, outcome: Outcome) -> tuple[object, ...]:
@@ -517,6 +520,14 @@ def _refuse_async_handlers(node_class: type) -> None:
 def decoded(state: bytes) -> Any:
     """Decode a node's attributes, or one of them, with sets that iterate in sorted order."""
     return _core.plain_decode(state, unpack, SortedSet, SortedFrozenset)
+
+
+def _make_comparable(value: object) -> bytes | str:
+    """Return plain data as bytes, and anything else as the text of its snapshot."""
+    try:
+        return _core.plain_encode(value, None, True)
+    except (TypeError, ValueError):
+        return repr(take_snapshot(value))
 
 
 def _add_statements(said: frozenset[str], statements: Sequence[str]) -> frozenset[str]:

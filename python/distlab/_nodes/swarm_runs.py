@@ -13,6 +13,7 @@ from distlab import _core
 from distlab._base import draws
 from distlab._base.script import Step, describe_crash, describe_event, describe_fault
 from distlab._base.wait_words import describe_timer
+from distlab._nodes import isolation
 from distlab._nodes.changes import Changes, Watcher
 from distlab._nodes.disk import NotPlainError
 from distlab._nodes.errors import NodeError
@@ -26,6 +27,7 @@ if TYPE_CHECKING:
     from distlab._base.aliases import Array, JsonObject
     from distlab._core import Token
     from distlab._nodes.cluster import Cluster
+    from distlab._nodes.node import Node
     from distlab._stage.source import Request
 
 NO_EXCEPTION = "no_exception"
@@ -104,6 +106,7 @@ class Player:
         self._setups: dict[tuple[tuple[str, object], ...], _Setup] = {}  # by the changes other than TIMING
         self.longest_run = 0.0
 
+    @isolation.isolate
     def __call__(self, plan: JsonObject, run: object) -> str | None:
         """Run a plan, and return None unless a handler raised an exception.
 
@@ -121,6 +124,7 @@ class Player:
                 _core.sweep(
                     setup.model, setup.rows, keys, pool=setup.pool, host=stage.host, swarm=run, **self._limits
                 )
+            stage.check_tasks()
         except NodeError as error:
             _raise_if_refusal(error)
             return NO_EXCEPTION
@@ -161,7 +165,7 @@ class Replay:
                 self._trace_end = outcome["plan"]["duration"] + 2 * outcome["scale"]
         self.outcome = _core.swarm(self._play, replay=schedule, heal_time=heal_time)
 
-    def _play(self, plan: JsonObject, swarm_run: object) -> None:
+    def _play(self, plan: JsonObject, swarm_run: object) -> str | None:
         replay = self
 
         def no_exception(_: Mapping[str, object]) -> bool:
@@ -179,6 +183,13 @@ class Replay:
                 replay._changes[k, round(time * 1e9)].append(changes)
                 replay.snapshots.append((time, k, replay._watcher.snapshots[k]))
 
+            def _refuse_uncollected(self, node: Node, ending: str) -> None:
+                try:
+                    super()._refuse_uncollected(node, ending)
+                except NodeError as error:
+                    _raise_if_refusal(error)
+                    replay.error = replay.error or error
+
         cluster = cluster_of_plan(self._cluster, plan)
         cluster = cluster.replace(invariants=[no_exception, *cluster.invariants])
         trace_window = (0.0, self._trace_end or 2 * (plan["duration"] + plan["heal_time"]))
@@ -190,6 +201,7 @@ class Replay:
             swarm=swarm_run,
             stage_type=WatchedStage,
         )
+        return None if self.error is None else NO_EXCEPTION
 
     def steps(self) -> list[Step]:
         """Return the steps of the schedule, without those of the fault-free period at the end."""

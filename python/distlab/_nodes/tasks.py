@@ -8,7 +8,6 @@ for the rest.
 from __future__ import annotations
 
 import sys
-import weakref
 from collections.abc import Coroutine, Generator
 from types import CoroutineType
 from typing import TYPE_CHECKING, Any, Generic, TypeVar
@@ -25,6 +24,7 @@ if TYPE_CHECKING:
     from distlab._nodes.node import Node
 
 Result = TypeVar("Result")
+Failure = tuple[str, float, BaseException]  # the name of a task, the time at which it failed, and why
 
 
 class Wait(_core.WaitBase):
@@ -44,29 +44,30 @@ class Runner(_core.RunnerBase):
         "awaiters",
         "creator",
         "error",
-        "handle",
+        "failed_at",
+        "failed_children",
         "is_cancel_requested",
         "is_done",
-        "is_error_seen",
+        "is_held",
         "name",
         "value",
     )
+    failed_at: float  # on the node's clock; set only for a failure that `Tasks.find_failure` can return
 
     def __init__(self, coroutine: Coroutine[Any, Any, Any], creator: Runner | None) -> None:
         self.coroutine = coroutine
         self.name: str = getattr(coroutine, "__name__", "a task")
         self.creator = creator
-        self.handle: weakref.ref[Task[Any]] | None = None
         self.awaiters: list[Runner] = []
-        self.failed_children = []  # whose exceptions this task may still collect
-        self.is_done = self.is_error_seen = self.is_cancel_requested = False
+        self.failed_children: dict[Runner, BaseException] = {}  # whose exceptions this task may still collect
+        self.is_done = self.is_held = self.is_cancel_requested = False
         self.value: Any = None
         self.error: BaseException | None = None
 
-    def may_be_awaited(self) -> bool:
-        """Whether the task that created this one still runs, and the user still holds this one."""
-        is_held = self.handle is not None and self.handle() is not None
-        return is_held and self.creator is not None and not self.creator.is_done
+    def collect_error(self) -> None:
+        """Note that the user's code has seen or dismissed the exception of this task."""
+        if self.creator is not None:
+            self.creator.failed_children.pop(self, None)
 
 
 class Task(Generic[Result]):
@@ -77,7 +78,13 @@ class Task(Generic[Result]):
     def __init__(self, tasks: Tasks, runner: Runner) -> None:
         self._tasks = tasks
         self._runner = runner
-        runner.handle = weakref.ref(self)
+        runner.is_held = True
+
+    def __del__(self) -> None:
+        runner = self._runner
+        runner.is_held = False
+        if runner.creator is not None and runner in runner.creator.failed_children:
+            self._tasks.fail_for_child(runner, runner.creator.failed_children[runner])
 
     def __await__(self) -> Generator[Runner, Any, Result]:
         if not self._runner.is_done or self._tasks.has_ended:
@@ -98,7 +105,7 @@ class Task(Generic[Result]):
         if not runner.is_done:
             raise RuntimeError(f"the task {runner.name} has no result yet; await it, or ask done() first")
         if runner.error is not None:
-            runner.is_error_seen = True
+            runner.collect_error()
             raise runner.error
         return runner.value
 
@@ -106,8 +113,10 @@ class Task(Generic[Result]):
         """Raise ``asyncio.CancelledError`` in the task where it waits. Return False if it was done."""
         return self._tasks.cancel(self._runner)
 
-    def __deepcopy__(self, memo: object) -> Task[Result]:
+    def __deepcopy__(self, memo: object = None) -> Task[Result]:
         return self
+
+    __copy__ = __deepcopy__
 
     def __repr__(self) -> str:
         return f"<task {self._runner.name}>"
@@ -133,12 +142,14 @@ class Tasks(_core.TasksBase):
         self.runners: dict[Runner, None] = {}  # all unfinished tasks, oldest first
         self.has_ended = False
         self.has_cancelled = False  # if so, a coroutine may be dropped through nobody's fault
-        self.unused_since_restart: set[str] = set()  # persisted attributes; see restarts.py
+        stage.expect_tasks()
 
     # Steps
 
-    _shut_out_asyncio = foreign_waits.shut_out_asyncio  # around each step, if asyncio is imported
-    _restore_asyncio = staticmethod(foreign_waits.restore_asyncio)
+    def fail(self, error: BaseException) -> None:
+        """End the run with this step, whatever the node's code catches. The first error counts."""
+        if self.mistake is None:
+            self.mistake = error
 
     def fire(self, name: str) -> object:
         """End the wait that has this timer, or handle a timer of the user."""
@@ -185,7 +196,7 @@ class Tasks(_core.TasksBase):
 
     def cancel(self, runner: Runner) -> bool:
         """Have CancelledError raised in a task. As in asyncio, a task that awaits another cancels that."""
-        runner.is_error_seen = runner.is_done
+        runner.collect_error()
         if runner.is_done or self.has_ended:
             return False
         self.has_cancelled = True
@@ -253,12 +264,38 @@ class Tasks(_core.TasksBase):
         if error is not None and not runner.awaiters and not runner.is_cancel_requested:
             self._warn_of_stray_cancellation(runner, error)
         if error is not None and not runner.awaiters and not _is_cancellation(error):
-            if runner.creator is not None and runner.may_be_awaited():
-                runner.creator.failed_children.append(runner)
-            else:
-                self.mistake = self.mistake or error
+            self._keep_for_creator(runner, error)
         else:
             runner.creator = None  # or a chain of tasks that each start the next would never be freed
+        for child, child_error in runner.failed_children.items():
+            self.fail_for_child(child, child_error)
+
+    def _keep_for_creator(self, runner: Runner, error: BaseException) -> None:
+        """Keep a task's exception if its creator still runs and the user holds the task; else end the run."""
+        if runner.creator is None or runner.creator.is_done or not runner.is_held:
+            self.fail(error)
+            return
+        runner.creator.failed_children[runner] = error
+        if not isinstance(error, TimeoutError):
+            runner.failed_at = self.node._dl_stage.now
+
+    def fail_for_child(self, child: Runner, error: BaseException) -> None:
+        """End the run, because the exception that this task has kept can no longer be collected."""
+        if self.mistake is None and not self.has_ended:
+            error.add_note(f"It ended the task {child.name}, which nobody awaited or cancelled.")
+            self.mistake = error
+
+    def find_failure(self) -> Failure | None:
+        """Return an exception that a task still keeps for its creator.
+
+        A timeout does not count. Of several calls side by side, some time out before their turn to be awaited
+        has come, and a crash can fall in between.
+        """
+        for runner in self.runners:
+            for child, error in runner.failed_children.items():
+                if not isinstance(error, TimeoutError):
+                    return child.name, child.failed_at, error
+        return None
 
     def _warn_of_stray_cancellation(self, runner: Runner, error: BaseException) -> None:
         """Warn if the error that has ended a task is the cancellation of another."""
@@ -269,14 +306,6 @@ class Tasks(_core.TasksBase):
             sentence += f" ({tracebacks.place(entry.tb_frame.f_code, entry.tb_lineno)})"
         advice = "catch asyncio.CancelledError where it awaits a task that may be cancelled"
         warn(about_own_code(type(self.node).__name__, f"{sentence}; {advice}"))
-
-    def _check_children(self, runner: Runner) -> None:
-        """End the run if the exception of a task that `runner` has created can no longer be collected."""
-        runner.failed_children = [child for child in runner.failed_children if not child.is_error_seen]
-        for child in runner.failed_children:
-            if child.error is not None and not child.may_be_awaited() and self.mistake is None:
-                child.error.add_note(f"It ended the task {child.name}, which nobody awaited or cancelled.")
-                self.mistake = child.error
 
 
 def tasks_of(node: Node) -> Tasks:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import functools
 import re
 from collections.abc import Callable, Iterable, Sequence
@@ -114,8 +115,9 @@ def call(
         repeatable.Subject(policy.name, policy.code, policy.is_node_class, policy.shared)
         for policy in python_classes
     ]
+    isolation = public("Cluster")._isolated() if node_classes else contextlib.nullcontext()
     try:
-        with draws.of_run(), repeatable.watching(subjects, _list_unset_arguments(options["pool"])):
+        with draws.of_run(), repeatable.watching(subjects, _list_unset_arguments(options["pool"])), isolation:
             result = interrupt.run(work, look)
     except _core.PolicyError as error:
         cause = errors.pop() if errors else None

@@ -182,10 +182,10 @@ def test_a_method_called_agree_stays_that_of_the_user(node):
     assert (run.valid, run.nodes["n0"]) == (True, {"answer": "yes"})
 
 
-def test_an_attribute_called_agree_is_missing_until_it_is_set():
+def test_an_attribute_called_agree_stays_that_of_the_user():
     class Counts(dl.Node):
         def on_start(self):
-            self.agree = getattr(self, "agree", 0) + 1
+            self.agree = vars(self).get("agree", 0) + 1
 
     run = dl.Cluster([Counts], invariants=[lambda nodes: nodes["n0"].agree == 1]).run()
     assert (run.valid, run.nodes["n0"]) == (True, {"agree": 1})

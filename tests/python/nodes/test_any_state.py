@@ -236,15 +236,13 @@ def test_a_swarm_does_not_blame_the_protocol_if_a_task_persists_other_state():
         dl.search_schedules(dl.Cluster([node_class(on_start=on_start)]), strategy="swarm")
 
 
-def test_the_order_of_a_set_in_an_object_is_noticed():
+def test_a_run_may_loop_over_a_set_in_an_object():
     class Loops(dl.Node):
         def on_start(self):
             self.entry = Entry(1, set(Role))
-            for role in self.entry.value:
-                self.note(role)
+            self.names = [role.name for role in self.entry.value]
 
-    with pytest.warns(Warning, match="uses the order of the set self.entry.value"):
-        dl.Cluster([Loops]).run()
+    assert sorted(dl.Cluster([Loops]).run().nodes["n0"]["names"]) == sorted(role.name for role in Role)
 
 
 def test_a_graded_node_can_keep_objects_of_its_own_classes():

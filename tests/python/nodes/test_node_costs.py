@@ -138,26 +138,34 @@ def test_classes_keep_their_own_members_of_these_names():
         message_size = 100
 
         def on_job(self, message):
-            self.work = [*getattr(self, "work", []), message["number"]]
+            self.work = [*vars(self).get("work", []), message["number"]]
             self.reply(message, "done")
 
     class Methods(Pair):
         def work(self, message):
             self.reply(message, "done")
 
-        def message_size(self, body):
-            return len(body)
-
         def on_job(self, message):
-            assert self.message_size(message.body) == 2
             self.work(message)
 
     plain, attributes = run_pair(Pair), run_pair(Attributes)
     assert attributes.nodes["n1"]["work"] == [0, 1, 2]
-    with pytest.warns(UserWarning, match="Methods uses message_size itself"):
-        methods = run_pair(Methods)
+    methods = run_pair(Methods)
     assert plain.bytes == attributes.bytes == methods.bytes
     assert plain.fingerprint == attributes.fingerprint == methods.fingerprint
+
+
+def test_message_size_counts_although_a_handler_calls_it():
+    class Sized(Pair):
+        def message_size(self, body):
+            return 1000
+
+    class Asking(Sized):
+        def on_job(self, message):
+            assert self.message_size(message.body) == 1000
+            super().on_job(message)
+
+    assert run_pair(Asking).bytes == run_pair(Sized).bytes > run_pair(Pair).bytes
 
 
 @pytest.mark.parametrize("wrong", [-1, float("nan"), float("inf"), [1]])

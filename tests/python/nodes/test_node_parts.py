@@ -1,13 +1,12 @@
 """The parts of a cluster by themselves: the pace of programs, sets and their order, and disks."""
 
-import ast
 import copy
 import random
 from types import SimpleNamespace
 
 import pytest
 
-from distlab._nodes import disk, pace, set_order, sets
+from distlab._nodes import disk, pace, sets
 
 
 def test_the_pace_gives_up_in_stages(monkeypatch):
@@ -23,52 +22,6 @@ def test_the_pace_gives_up_in_stages(monkeypatch):
         assert clock.lag == 2 * lag
         assert (bool(clock.warning()), clock.hurries, clock.hopeless) == (stage > 0, stage > 1, stage > 2)
         assert ("Handlers then" in str(clock.warning())) == (stage > 1)
-
-
-def test_which_code_depends_on_the_order_of_a_set():
-    for code, depends in {
-        "ids.pop()": True,
-        "groups.pop()": False,
-        "groups.pop(1).pop()": True,
-        "list(groups[1])": True,
-        "list(groups)": False,
-        "list(ids - other)": True,
-        "list(other | ids)": True,
-        "list(ids.copy())": True,
-        "sorted(list(ids))": False,
-        "[x for x in ids]": True,
-        "sum(x for x in ids)": False,
-        "list({x for x in self.peers})": True,
-        "list({len(x) for x in self.peers})": False,
-        "list({1, 'a'})": True,
-        "list({1, 2})": False,
-        "for x in ids: send(x)": True,
-        "for x in ids: break": True,
-        "for x in ids: other.add(x)": False,
-        "new[1].add(message.src); list(new[2])": True,
-        "new.add(1); list(new)": False,
-        "for key, group in groups.items(): list(group)": True,
-        "for key in groups: list(key)": False,
-    }.items():
-        tree = ast.parse(code)
-        depths = set_order._infer_set_names(tree, {"ids": 0, "groups": 1})
-        assert (
-            any(set_order._infer_set_depth(used, depths) == 0 for used in set_order._find_ordered_uses(tree))
-            == depends
-        ), code
-
-
-def test_sets_of_texts_are_found_two_levels_deep():
-    for value, depth in [
-        ({"a"}, 0),
-        ({1}, None),
-        ({(1, None)}, 0),
-        ({(1, 2)}, None),
-        ([{1}, {b"a"}], 1),
-        ({1: [{"a"}]}, 2),
-        ([[[{"a"}]]], None),
-    ]:
-        assert set_order._find_set_depth(value) == depth, value
 
 
 def test_a_sorted_set_stays_sorted():

@@ -210,7 +210,7 @@ def test_invariants_read_the_time():
         dl.search_schedules(cluster)
 
 
-def test_a_function_that_nodes_read_as_settled_stays_their_parameter():
+def test_settled_is_a_promise_that_nodes_cannot_read():
     class Reads(dl.Node):
         def on_start(self):
             self.settled = self.params.settled(-1)
@@ -226,7 +226,8 @@ def test_a_function_that_nodes_read_as_settled_stays_their_parameter():
             self.copy = self.settled
 
     for node in (Reads, ReadsThroughVariable):
-        assert dl.Cluster([node], settled=abs).run().nodes["n0"]["settled"] == 1
+        with pytest.raises(dl.NodeError, match="settled is a setting of the cluster; give your parameter"):
+            dl.Cluster([node], settled=abs).run()
     assert dl.Cluster([HasAttribute], settled=bool, period=1).promises == {"settled": [bool]}
 
 
@@ -255,14 +256,18 @@ def test_the_repr_of_a_cluster_shows_its_promises():
     assert "down_max=1, never_fail=['n0'], settled=[one_holder]" in repr(cluster)
 
 
-def test_an_own_parameter_keeps_its_name():
-    class Older(dl.Node):
+def test_an_assumption_holds_whatever_names_the_code_has():
+    class Mentions(dl.Node):
         def on_start(self):
-            self.limits = self.params.down_max, self.params.settled
+            self.down_max = 3
 
-    cluster = dl.Cluster([Older], down_max=0, settled=0.5)
-    assert cluster.run().nodes["n0"]["limits"] == (0, 0.5)
-    assert not cluster.promises
+    class Reads(dl.Node):
+        def on_start(self):
+            self.limit = self.params.get("down_max", 3)
+
+    assert dl.Cluster([Mentions], down_max=1).promises == {"down_max": 1}
+    with pytest.raises(dl.NodeError, match="down_max is a setting of the cluster"):
+        dl.Cluster([Reads], down_max=1).run()
 
 
 @pytest.mark.parametrize(

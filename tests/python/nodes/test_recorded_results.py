@@ -1,6 +1,7 @@
 """Nodes that record results of their own and end a run, in every place where nodes run."""
 
 import pickle
+from types import SimpleNamespace
 
 import numpy as np
 import pytest
@@ -155,17 +156,19 @@ def test_a_stop_before_the_final_reads_never_makes_right_nodes_invalid(name):
     assert run.valid is None and run.why.startswith("A node stopped the run at 0.3"), run.verdict
 
 
-def test_a_flag_that_is_only_asked_for_is_not_the_method():
-    class Asks(dl.Node):
+def test_a_flag_of_another_object_leaves_the_method_alone():
+    class Flags(dl.Node):
         def on_start(self):
-            self.flags = [getattr(self, "stop", False), hasattr(self, "record")]
+            self.job = SimpleNamespace()
+            self.job.stop = True
+            self.stop()
 
     class AsksAndCalls(dl.Node):
         def on_start(self):
             if hasattr(self, "stop"):
                 self.stop()
 
-    assert dl.Cluster([Asks]).run().nodes["n0"]["flags"] == [False, False]
+    assert dl.Cluster([Flags]).run().stopped_at == 0
     assert dl.Cluster([AsksAndCalls]).run().stopped_at == 0
 
 
@@ -211,7 +214,7 @@ def mark_stopped(node):
 
 
 @pytest.mark.parametrize(
-    "results", [None, 3, "text", ("a",), {"ok": 0}, {"OK": "fine"}, {1: []}, {"latency": []}]
+    "results", [None, 3, "text", ("a",), {"OK": "fine"}, {1: []}, {"latency": []}]
 )
 def test_classes_that_use_the_names_themselves_run_as_without_them(results):
     class Plain(dl.Node):
@@ -223,7 +226,6 @@ def test_classes_that_use_the_names_themselves_run_as_without_them(results):
 
     class Attributes(Constant):
         def on_start(self):
-            assert not hasattr(self, "stop") and not hasattr(self, "record")
             self.record, self.RESULTS = ["mine"], 7
             mark_stopped(self)
 
@@ -246,6 +248,20 @@ def test_classes_that_use_the_names_themselves_run_as_without_them(results):
     sweep = cluster.sweep(nodes=[Constant, Attributes, Methods], reps=1, **HERE)
     assert sweep.model.columns.names == cluster.model.columns.names
     assert [cluster.run(nodes=[kind]).fingerprint for kind in (Constant, Attributes)] == [plain] * 2
+
+
+def test_results_count_wherever_the_call_of_record_stands():
+    class Meter:
+        def tick(self, node):
+            node.record("ticks")
+
+    class Metered(dl.Node):
+        RESULTS = {"ticks [count]": 0}  # noqa: RUF012
+
+        def on_start(self):
+            Meter().tick(self)
+
+    assert dl.Cluster([Metered]).run()["ticks"] == 1
 
 
 def test_the_points_of_an_axis_of_classes_share_the_results():

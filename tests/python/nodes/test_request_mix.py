@@ -140,16 +140,15 @@ def test_a_cas_that_finds_another_value_is_a_success():
     assert run.results["ok_fraction"] < 0.75
 
 
-def test_an_own_parameter_of_that_name_leaves_the_mix_alone():
+def test_a_node_cannot_take_the_mix_for_its_own_parameter():
     class Own(Store):
         def on_start(self):
             super().on_start()
             self.share = self.params.read_fraction
 
-    with pytest.warns(UserWarning, match="read_fraction is your own parameter"):
-        run = dl.Cluster([Own], workload="lin-kv", read_fraction="most", duration=1).run()
-    assert run.nodes["n0"]["share"] == "most"
-    assert run.fingerprint == dl.Cluster([Store], workload="lin-kv", duration=1).run().fingerprint
+    with pytest.raises(dl.NodeError, match="read_fraction is a setting of the cluster"):
+        dl.Cluster([Own], workload="lin-kv", read_fraction=0.9, duration=1).run()
+    assert dl.Cluster([Own], read_fraction="most").run().nodes["n0"]["share"] == "most"
 
 
 @pytest.mark.parametrize(

@@ -245,7 +245,7 @@ def test_finished_calls_leave_nothing_behind():
 def test_a_class_keeps_its_own_use_of_the_four_names():
     class Released(dl.Node):
         def on_start(self):
-            self.sleep = getattr(self, "sleep", 0) + self.call(1)
+            self.sleep = vars(self).get("sleep", 0) + self.call(1)
 
         def call(self, number):
             return number + 1

@@ -87,6 +87,7 @@ def test_a_main_loop_goes_on_from_its_persisted_attributes(start):
             else:
                 self.term = 0
             self.log, self.since_start = [], 0
+            await self.sleep(0)
             for _ in range(3):
                 self.term += 1
                 self.since_start += 1
@@ -179,7 +180,7 @@ def test_a_swarm_lets_a_long_timeout_fire_and_shortens_the_schedule():
     assert dl.search_schedules(cluster, schedule=failure.schedule).steps == failure.steps
 
 
-def test_a_main_loop_that_waits_before_it_sets_a_persisted_attribute_gets_a_warning():
+def test_a_main_loop_that_waits_before_it_sets_a_persisted_attribute_is_refused():
     class Late(dl.Node):
         votes = 0
 
@@ -192,10 +193,17 @@ def test_a_main_loop_that_waits_before_it_sets_a_persisted_attribute_gets_a_warn
             with contextlib.suppress(TimeoutError):
                 await self.call("lin-tso", "ts", timeout="0.1ms")
             self.reset()
-            self.term += 1
+            self.term += self.votes
             self.persist("term", "votes")
 
-    with pytest.warns(dl.DistlabWarning, match=r"overwrote the persisted self\.term") as warnings:
-        run = dl.Cluster([Late], faults=CRASH, **QUIET).run()
-    assert len(warnings) == 1
-    assert run.nodes["n0"] == {"term": 1, "votes": 2}
+    class Early(Late):
+        async def on_start(self):
+            self.term = 0
+            await super().on_start()
+
+        def reset(self):
+            pass
+
+    with pytest.raises(dl.NodeError, match=r"on_start overwrites the persisted self\.term.*on_restart"):
+        dl.Cluster([Late], faults=CRASH, **QUIET).run()
+    assert dl.Cluster([Early], faults=CRASH, **QUIET).run().nodes["n0"] == {"term": 3, "votes": 2}

@@ -253,6 +253,7 @@ def test_an_enclosed_main_loop_restarts_with_what_it_has_persisted():
     class Lives(dl.Node):
         async def on_start(self):
             self.lives = 0
+            await self.sleep(0)
             self.lives += 1
             self.persist("lives")
             await self.sleep(1)

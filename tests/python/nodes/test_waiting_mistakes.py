@@ -235,14 +235,16 @@ def test_an_exception_that_nobody_catches_ends_the_run_with_the_users_frames(han
     assert traceback.extract_tb(error.__traceback__)[-1].name == "fail"
 
 
-def test_an_exception_that_a_main_loop_could_still_collect_is_a_warning_at_the_end():
+def test_an_exception_that_a_main_loop_could_still_collect_is_an_error_at_the_end():
     class Looping(Base):
         async def on_start(self):
             self.task = self.create_task(self.fail())
             await self.sleep(100)
 
-    with pytest.warns(dl.DistlabWarning, match="the task fail failed.*ZeroDivisionError"):
-        dl.Cluster([Looping], **QUIET).run()
+    error = failure_of(Looping.on_start)
+    assert "failed at 0.1 s while handling the task fail" in str(error) and "when the run ended" in str(error)
+    assert is_at_marked_line(error)
+    assert {frame.filename for frame in traceback.extract_tb(error.__traceback__)} == {__file__}
 
 
 def test_ctrl_c_ends_a_loop_that_never_waits_and_all_other_tasks():
@@ -282,14 +284,14 @@ def test_a_handler_that_ends_with_the_cancellation_of_another_task_gets_a_warnin
 
 
 @pytest.mark.parametrize("name", ["call", "sleep", "gather", "create_task", "record", "stop", "work"])
-def test_a_name_that_getattr_supplies_is_not_replaced_by_a_method_of_node(name):
+def test_a_method_of_node_comes_before_getattr_as_in_any_class(name):
     class Delegating(dl.Node):
         def __getattr__(self, wanted):
-            if wanted == name:
+            if wanted in (name, "other"):
                 return "supplied"
             raise AttributeError(wanted)
 
         def on_start(self):
-            self.seen = [getattr(self, name), self.agree.__name__, getattr(self, name)]
+            self.seen = [getattr(self, name).__name__, self.other]
 
-    assert dl.Cluster([Delegating], **QUIET).run().nodes["n0"]["seen"] == ["supplied", "agree", "supplied"]
+    assert dl.Cluster([Delegating], **QUIET).run().nodes["n0"]["seen"] == [name, "supplied"]

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, overload
 from distlab import _core
 from distlab._base.aliases import Axes
 from distlab._base.checks import Named, integer, one_of, warn
-from distlab._nodes import agreement, promises, set_order
+from distlab._nodes import agreement, isolation, promises
 from distlab._nodes.errors import NodeError
 from distlab._nodes.invariants import name_of
 from distlab._nodes.message import described
@@ -257,7 +257,6 @@ def _add_caveats(stage: ExploredStage) -> None:
         if SET_ORDER.format(kind.__name__) in stage.caveats:
             warn(SET_ORDER.format(kind.__name__), code="own_code")
             return
-    set_order.check(stage.classes)
 
 
 def _coverage(
@@ -275,7 +274,7 @@ def _coverage(
     tried = node_coverage.scope_tried(cluster, texts)
     caveats = list(stage.caveats)
     ignored = node_coverage.ignored_settings(cluster, report, operations)
-    ignored |= {name: "except where your nodes read it" for name in ignored if name in stage.params_read}
+    ignored |= {name: "except where your nodes read it" for name in ignored if name in stage.params.copiers}
     settle = keywords.get("settle", SETTLE)
     if outcome["settles"] or settle == 0:
         tried["settle"] = str(settle)
@@ -294,6 +293,7 @@ def _coverage(
     )
 
 
+@isolation.isolate
 def search(
     cluster: Cluster,
     strategy: str | None,

@@ -13,7 +13,7 @@ import numpy as np
 from distlab._base import repeatable
 from distlab._base.checks import Named, integer, short
 from distlab._base.script import describe_lateness, number_steps
-from distlab._nodes import arrow_names, mistakes, promises, set_order
+from distlab._nodes import arrow_names, mistakes, promises
 from distlab._nodes.swarm_runs import FIXED, Player, Replay
 from distlab._nodes.swarm_workers import Workers
 from distlab._stage.opening import of_timed_schedule
@@ -259,7 +259,6 @@ def search(
     schedule = core_options["replay"]
     longest_run = 0.0
     if schedule is None:
-        set_order.check(cluster.nodes)
         memory_max, token = core_options["memory_max"], core_options["token"]
         player = Player(cluster, memory_max, token)
         workers = Workers(cluster, limits.for_core, core_options["threads"], memory_max, token)
