@@ -163,6 +163,7 @@ class TwinStage:
         self.twins: dict[str, Half] = {}
         self.next_call_ids: dict[str, int] = {}
         self.stepping: Node | None = None
+        self.sheltered: dict[str, object] = {}  # as in Stage
 
     now = property(lambda self: self.host.now())
     wall = property(lambda self: self.host.wall())
@@ -186,7 +187,11 @@ class TwinStage:
 
     def start_again(self, node: Node) -> object:
         """Ask the grading process to run `Stage.start_again` for the node."""
-        self.twins[node.id].ask(self.link, "start_again")
+        self.sheltered = dict(vars(node))
+        try:
+            self.twins[node.id].ask(self.link, "start_again")
+        finally:
+            self.sheltered = {}
         return start_handler(node, None)
 
 

@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Any
 
 from distlab._nodes import mistakes
 from distlab._nodes.node import Node
+from distlab._nodes.restarts import call_on_start
 from distlab._nodes.tasks import Task, Tasks, start_handler
 
 if TYPE_CHECKING:
@@ -82,7 +83,7 @@ def _enclose_once(kind: Any) -> type[Node]:
         return kind
 
     def on_start(node: Node) -> object:
-        return _take_step(node, kind.on_start, node)
+        return _take_step(node, call_on_start, node, functools.partial(kind.on_start, node))
 
     def on_restart(node: Node) -> object:
         return _take_step(node, super(enclosed, node).on_restart)

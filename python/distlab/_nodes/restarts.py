@@ -11,7 +11,7 @@ from collections.abc import Callable, Coroutine
 from types import CoroutineType
 from typing import TYPE_CHECKING, Any
 
-from distlab._nodes.tasks import Task, Tasks, start_handler, tasks_of
+from distlab._nodes.tasks import Runner, Task, Tasks, start_handler, tasks_of
 
 if TYPE_CHECKING:
     from distlab._nodes.node import Node
@@ -37,17 +37,25 @@ def start_again(node: Node) -> object:
     vars(node).clear()
     stage.sheltered = persisted
     try:
-        result = node.on_start()
-        if type(result) is CoroutineType:
-            result = _start_main_loop(node, result, list(persisted))
+        result = call_on_start(node, node.on_start)
     finally:
         stage.sheltered = {}
-    uninitialised = [name for name in persisted if name not in vars(node) and not hasattr(type(node), name)]
     vars(node).update(persisted)
+    return result if isinstance(result, Task) else start_handler(node, result)
+
+
+def call_on_start(node: Node, on_start: Callable[[], object]) -> object:
+    """Call ``on_start``, and return its result. In a default restart, also check what it does."""
+    persisted = list(node._dl_stage.sheltered)
+    result = on_start()
+    if persisted and type(result) is CoroutineType:
+        result = _start_main_loop(node, result, persisted)
+    uninitialised = [name for name in persisted if name not in vars(node) and not hasattr(type(node), name)]
     if uninitialised and node._dl_tasks is not None:
         for runner in node._dl_tasks.runners:
-            runner.coroutine = _WatchedCoroutine(runner.coroutine, node._dl_tasks, uninitialised)
-    return result if isinstance(result, Task) else start_handler(node, result)
+            watched: Any = _WatchedCoroutine(runner, node._dl_tasks, uninitialised)
+            runner.coroutine = watched
+    return result
 
 
 def _start_main_loop(node: Node, loop: Coroutine[Any, Any, Any], persisted: list[str]) -> Task[Any]:
@@ -89,8 +97,9 @@ class _WatchedCoroutine:
     These are persisted attributes that have got no initial value yet, so an assignment may be meant as one.
     """
 
-    def __init__(self, coroutine: Any, tasks: Tasks, names: list[str]) -> None:
-        self._name = getattr(coroutine, "__name__", "a task")
+    def __init__(self, runner: Runner, tasks: Tasks, names: list[str]) -> None:
+        coroutine = runner.coroutine
+        self._name = runner.name
         self._tasks = tasks
         self._names = names
         self.send = functools.partial(self._resume, coroutine.send)

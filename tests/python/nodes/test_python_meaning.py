@@ -239,8 +239,9 @@ def test_a_main_loop_that_acts_on_initial_values_is_refused_at_its_restart(act):
         def on_message(self, message):
             pass
 
-    with pytest.raises(dl.NodeError, match=r"before its first wait.*self\.sleep\(0\).*on_restart"):
-        dl.Cluster([Eager], faults=CRASH).run()
+    for kind in (Eager, enclose(Eager)):
+        with pytest.raises(dl.NodeError, match=r"before its first wait.*self\.sleep\(0\).*on_restart"):
+            dl.Cluster([kind], faults=CRASH).run()
 
 
 def test_a_task_that_sets_the_initial_values_is_refused_at_its_restart():

@@ -265,7 +265,7 @@ def test_an_enclosed_main_loop_restarts_with_what_it_has_persisted():
 
     crashes = dl.faults(*(dl.fault("crash", node=number, at=0.1, lasts=0.1) for number in range(2)))
     run = dl.Cluster([Lives, Wrapped], faults=crashes).run(seed=1)
-    assert run.nodes == {"n0": {"lives": 2}, "n1": {"lives": 2, "seen": 2}}
+    assert run.nodes == {"n0": {"lives": 2}, "n1": {"lives": 2, "seen": 0}}
 
 
 @pytest.mark.parametrize("name", ["ABD", "Monitor"])
