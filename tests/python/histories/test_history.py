@@ -358,3 +358,12 @@ def test_a_recorder_in_many_threads():
     assert len(history) == 400 and len(history.processes) == 4
     assert history.outcomes == {"ok": 400, "fail": 0, "info": 0}
     assert all(op.ret >= op.call >= 0 for op in history)
+
+
+def test_a_frame_has_the_values_of_each_operation():
+    events = [(0, "invoke", "txn", [["r", "x", None], [1, True]], 3), (1, "invoke", "read", None, "key")]
+    history = dl.History.from_events([*events, (0, "ok", "txn", [["r", "x", [1, 2]], []], 3)])
+    frame = history.frame()
+    rows = frame.astype(object).where(frame.notna(), None).itertuples(index=False, name=None)
+    assert repr(list(rows)) == repr([tuple(operation)[1:] for operation in history])
+    assert list(history.select(process=7).frame()) == list(frame)

@@ -1,6 +1,7 @@
 """The code of a node means what it means in plain Python: its parameters, tasks, restarts and draws."""
 
 import asyncio
+import collections
 import dataclasses
 import inspect
 import random
@@ -40,6 +41,19 @@ def test_no_other_node_incarnation_or_run_sees_a_change_to_a_parameter(initial, 
     for _ in range(2):
         assert [state["members"] for state in cluster.run().nodes.values()] == [["n0"], ["n1"], ["n2"]]
     assert find_list(initial) == []
+
+
+def test_a_parameter_keeps_its_type_and_its_inner_references():
+    class Keeps(dl.Node):
+        def on_start(self):
+            self.given = self.params.counts, self.params.pair, self.params.twice
+
+    pair = collections.namedtuple("Pair", "left right")([], 1)
+    counts = collections.defaultdict(lambda: 7)
+    given = dl.Cluster([Keeps], counts=counts, pair=pair, twice=[[]] * 2).run().nodes["n0"]["given"]
+    assert given[0]["new"] == 7 and not counts
+    assert given[1] == pair and given[1].left is not pair.left
+    assert given[2][0] is given[2][1]
 
 
 def test_a_small_array_is_copied_and_a_large_one_is_read_only():

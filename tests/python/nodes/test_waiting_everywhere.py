@@ -142,7 +142,7 @@ def test_many_sleeps_and_timeouts_run_at_once_for_clients_that_resend():
 # Graders
 
 
-def grade_together_and_apart(judge, name):
+def grade_together_and_apart(judge, name, more_source=""):
     """Return what `judge` makes of a class in this process, and of the same class in a learner's process."""
     results = []
 
@@ -152,7 +152,7 @@ def grade_together_and_apart(judge, name):
 
     rule = rules.Rule(grader, "task", "task.answer(f)", ["import distlab as dl"])
     for grade in (rules.grade_together, rules.grade_code):
-        verdict = grade(rule, [f"{SOURCE}\nf = {name}"], [])
+        verdict = grade(rule, [f"{SOURCE}\n{more_source}\nf = {name}"], [])
         assert verdict["result"] == "right", verdict
     return results
 
@@ -173,6 +173,36 @@ def test_a_handed_in_class_makes_the_same_run_in_a_process_of_its_own(name, sett
     together, apart = grade_together_and_apart(judge, name)
     assert together == apart
     assert together[0] is valid  # a monitor has nothing that could be checked
+
+
+MISTAKEN = """
+class Mistaken(Monitor):
+    async def on_start(self):
+        self.misses = 0
+        if self.params.mistake == "task":
+            self.auditor = self.create_task(self.audit())
+        if self.params.mistake == "await":
+            self.sleep(1)
+        if self.params.mistake == "restart":
+            self.persist("misses")
+        await self.sleep(100)
+
+    async def audit(self):
+        raise AssertionError("the books are wrong")
+"""
+
+
+@pytest.mark.tier(1)
+def test_a_handed_in_class_fails_for_the_same_mistakes_in_a_process_of_its_own():
+    words = {"task": "the books are wrong", "await": "without await", "restart": "before its first wait"}
+
+    def judge(node):
+        for mistake, text in words.items():
+            with pytest.raises(dl.NodeError, match=text):
+                dl.Cluster([node] * 2, mistake=mistake, **WATCH).run()
+        return True
+
+    assert grade_together_and_apart(judge, "Mistaken", MISTAKEN) == [True, True]
 
 
 class Store(dl.Node):
