@@ -213,9 +213,7 @@ def mark_stopped(node):
     node.stop = True
 
 
-@pytest.mark.parametrize(
-    "results", [None, 3, "text", ("a",), {"OK": "fine"}, {1: []}, {"latency": []}]
-)
+@pytest.mark.parametrize("results", [None, 3, "text", ("a",), {"OK": "fine"}, {1: []}, {"latency": []}])
 def test_classes_that_use_the_names_themselves_run_as_without_them(results):
     class Plain(dl.Node):
         def on_echo(self, message):

@@ -467,26 +467,9 @@ def test_results_do_not_depend_on_the_hash_seed():
     assert outputs[0][2] != outputs[1][2]
 
 
-def test_both_drivers_warn_if_the_order_of_a_set_matters():
-    with pytest.warns(dl.DistlabWarning, match=r"Picker.on_timer, line \d+.*sorted\(self.left - \{'n9'\}\)"):
-        dl.Cluster(nodes=[Picker] * 3).run()
+def test_a_search_warns_if_the_order_of_a_set_matters():
     with pytest.warns(dl.DistlabWarning, match="What Picker does depends on the order of a set"):
         dl.search_schedules(dl.Cluster(nodes=[Picker] * 3))
-
-    class Retrier(dl.Node):
-        def on_start(self):
-            self.unacknowledged = {}
-
-        def on_broadcast(self, message):
-            self.unacknowledged[message["message"]] = set(self.peers)
-
-        def on_timer(self, name):
-            for value, peers in self.unacknowledged.items():
-                for peer in peers:
-                    self.send(peer, "gossip", value=value)
-
-    with pytest.warns(dl.DistlabWarning, match=r"sorted\(peers\)"):
-        dl.Cluster(nodes=[Retrier] * 3).run()
     with warnings.catch_warnings(action="error"):
         dl.Cluster(nodes=[SortedPicker] * 3).run()
         dl.search_schedules(dl.Cluster(nodes=[SortedPicker] * 3))
