@@ -246,7 +246,8 @@ class History:
         }
         elements = self.elements[CELL].tolist()
         for name in ("key", "argument", "result"):
-            values = [self._decode(*cell, elements) for cell in rows[name][CELL].tolist()]
+            cells = rows[name][CELL].tolist()
+            values = [self._decode(number, count, kind, elements) for number, count, kind in cells]
             columns[name] = pandas.Series(values, dtype=object)
         return pandas.DataFrame({name: columns[name] for name in COLUMNS})
 

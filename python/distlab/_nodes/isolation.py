@@ -17,7 +17,7 @@ from types import CoroutineType
 from typing import TYPE_CHECKING, Any, ParamSpec, Protocol
 
 from distlab._nodes import foreign_waits, forgotten_awaits
-from distlab._nodes.tasks import Result, tasks_of
+from distlab._nodes.tasks import Result, Tasks, tasks_of
 
 if TYPE_CHECKING:
     from distlab._nodes.node import Node
@@ -44,6 +44,10 @@ class _Block:
     @property
     def node(self) -> Node | None:
         return None if self.stage is None else self.stage.stepping
+
+    def find_tasks(self) -> Tasks | None:
+        """Return the tasks of the node whose step is under way, or None between steps."""
+        return None if self.node is None else tasks_of(self.node)
 
 
 class _Current(threading.local):
@@ -104,13 +108,26 @@ def _hooked() -> Iterator[None]:
 
 def _report_unraisable(report: Any) -> None:
     """Fail the step of the node that has dropped a coroutine. Report anything else as Python would."""
-    if report.exc_type is not RuntimeWarning or type(report.object) is not CoroutineType:
+    coroutine = _find_dropped_coroutine(report)
+    if coroutine is None:
         next(iter(_outer_hooks), sys.__unraisablehook__)(report)
         return
-    node = _current.block and _current.block.node
-    if not forgotten_awaits.blame_node(report.object, node, sys._getframe().f_back):
-        code = report.object.cr_code
+    node = None if _current.block is None else _current.block.node
+    if not forgotten_awaits.blame_node(coroutine, node, sys._getframe().f_back):
+        code = coroutine.cr_code
         warnings.showwarning(report.exc_value, RuntimeWarning, code.co_filename, code.co_firstlineno)
+
+
+def _find_dropped_coroutine(report: Any) -> Any:
+    """Return the coroutine that was never awaited, or None if the report is about something else.
+
+    Python 3.14 leaves `report.object` empty. In all versions, the function that has warned holds it.
+    """
+    is_ours = report.exc_type is RuntimeWarning and _NEVER_AWAITED[1].match(str(report.exc_value))
+    if not is_ours or report.exc_traceback is None:
+        return None
+    variables = report.exc_traceback.tb_frame.f_locals.values()
+    return next((value for value in variables if type(value) is CoroutineType), None)
 
 
 def enter(stage: SteppingStage, *, has_tasks: bool) -> None:
@@ -124,4 +141,4 @@ def enter(stage: SteppingStage, *, has_tasks: bool) -> None:
     block.stage = stage
     if not block.is_loop_shut_out and "asyncio" in sys.modules and (has_tasks or foreign_waits.get_loop()):
         block.is_loop_shut_out = True
-        block.undo.enter_context(foreign_waits.without_loop(lambda: block.node and tasks_of(block.node)))
+        block.undo.enter_context(foreign_waits.without_loop(block.find_tasks))
