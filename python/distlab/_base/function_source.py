@@ -195,6 +195,16 @@ def passed_to_base(code: CodeType) -> int:
     return 0
 
 
+def syntax_tree(code: CodeType) -> ast.FunctionDef | ast.Lambda | None:
+    """Return the syntax tree of a function, or None if its source is not known."""
+    return _syntax_tree(code, code.co_filename)
+
+
+@functools.lru_cache(maxsize=1024)
+def _syntax_tree(code: CodeType, _file: str) -> ast.FunctionDef | ast.Lambda | None:
+    return _find_syntax_tree(code, _bytecode(code))
+
+
 @functools.lru_cache(maxsize=256)
 def list_statements(code: CodeType) -> list[ast.stmt]:
     """Return the statements of a function's body; none for a lambda, or if the source is not known."""

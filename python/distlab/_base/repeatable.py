@@ -1,8 +1,7 @@
 """Warn about user code whose runs a seed cannot repeat: other random numbers, clocks and shared state.
 
-This is the one check for policies, nodes and functions. It reads their code, and compares the global
-generators and the shared values before and after their runs. A function may use all of these, as long as its
-results repeat, so it is also run twice.
+This is the one check for policies and nodes. It reads their code, and compares the global generators and the
+shared values before and after their runs.
 """
 
 from __future__ import annotations
@@ -15,7 +14,7 @@ import sys
 import threading
 import time
 import types
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from collections.abc import Set as AbstractSet
 from typing import NamedTuple
 
@@ -25,11 +24,9 @@ from distlab._base.notices import about_own_code
 from distlab._base.once import once
 from distlab._base.reachable_code import Reach, is_global_generator, variables
 
-REPEAT_SECONDS_MAX = 0.5  # a slower function is run twice only if it may be a formula
 UNSEEDED = "a generator without a seed"
 CLOCK = "the real clock"
 SLEEP = "time.sleep"
-USE_PARAMETER = "draw from a parameter `random` or `rng`"
 USE_RANDOM = "add `random` to the parameters of the method, which then gets the run's random.Random"
 USE_NUMPY = f"{USE_RANDOM}; for NumPy, keep np.random.default_rng(random.getrandbits(64)) in self"
 USE_SELF = "a node has self.random, self.now, self.set_timer and await self.sleep"
@@ -187,86 +184,3 @@ def watching_nodes(nodes: Iterable[object]) -> contextlib.AbstractContextManager
     classes = dict.fromkeys(node for node in nodes if isinstance(node, type))
     own_classes = (kind for kind in classes if libraries.find_library(kind.__module__) != libraries.DISTLAB)
     return watching([Subject(kind.__name__, kind, is_node_class=True) for kind in own_classes])
-
-
-def check_function(
-    name: str,
-    function: object,
-    first: Mapping[str, bytes],
-    run_again: Callable[[], Mapping[str, bytes]],
-    *,
-    seconds: float,
-    must_repeat: bool,
-    takes_generator: bool,
-) -> bool:
-    """Warn and return False if a seed does not repeat the runs of a function.
-
-    `first` has the results of one run by name, which took `seconds`. `run_again` repeats it with the same
-    seed; with `must_repeat`, even if it is slow. The global generators are seeded for each run, and a clock
-    or a cache is harmless unless a result depends on it, so these are only named as likely causes.
-    """
-    before = Reach(function)
-    uses = [use for use in _find_uses(before) if use.what in (UNSEEDED, CLOCK)]
-    second = run_again() if must_repeat or seconds < REPEAT_SECONDS_MAX else first
-    changed = _list_changed_values(function, before, before.shared)
-    if differing := [result for result in {**first, **second} if first.get(result) != second.get(result)]:
-        cause = _explain_difference(uses, changed)
-        warn(about_own_code(name, f"{name} gave two results for one seed, in {differing[0]}. {cause}"))
-        return False
-    # A cache, or a list that each run clears, is as it was. A list that keeps growing is not, although the
-    # mean of the same samples twice is the same.
-    if drifting := [value for value in changed if value not in before.iterators]:
-        sentence = (
-            f"{name} changes {', '.join(drifting)}, which all its runs share, so a run can depend on those "
-            "before it; create or reset that inside the function"
-        )
-        warn(about_own_code(name, sentence))
-        return False
-    # Two runs can agree by chance. But a function that is given a generator may create one only as a
-    # fallback, and a uuid is usually only a name.
-    unseeded = [use for use in uses if use.what == UNSEEDED and use.word != "uuid4"]
-    if unseeded and not takes_generator:
-        sentence = f"{name} uses {UNSEEDED}, so a seed does not repeat its runs; {USE_PARAMETER}"
-        warn(about_own_code(name, f"{sentence}\n  {unseeded[0].place}"))
-        return False
-    return True
-
-
-def check_formula(name: str, function: object) -> bool:
-    """Warn if a function that looks like a formula has a generator. Return False if its runs may differ."""
-    if Reach(function, is_policy=False).has_own_generator:
-        sentence = (
-            f"{name} uses a generator that was made outside it, which distlab cannot seed; {USE_PARAMETER}"
-        )
-        warn(about_own_code(name, sentence))
-        return False
-    if places := find_places(function, _SEEDABLE):
-        sentence = (
-            f"{name} makes a generator with a fixed seed, so all repetitions are equal and it gets no "
-            f"interval. Add a parameter `seed` and pass that, or draw from a parameter `rng`\n  {places[0]}"
-        )
-        warn(about_own_code(name, sentence))
-    return True
-
-
-def find_places(code: object, names: Sequence[str]) -> list[str]:
-    """Return the lines of the user's code that load a global or an attribute with one of these names."""
-    operations = (*function_source.GLOBALS, "LOAD_ATTR", "LOAD_DEREF")
-    return [
-        tracebacks.place(function.__code__, step.line)
-        for function in Reach(code, is_policy=False).functions
-        for step in function_source.of(function.__code__).steps
-        if step.argument in names and step.operation in operations
-    ]
-
-
-def _explain_difference(uses: Sequence[_Use], changed: Sequence[str]) -> str:
-    """Name the most likely reason why two runs of a function differ."""
-    for use in uses:
-        if use.what == UNSEEDED:
-            return f"It uses {UNSEEDED}; {USE_PARAMETER}\n  {use.place}"
-    if changed:
-        return f"It changes {', '.join(changed)}, which all its runs share; keep state in local variables"
-    if uses:
-        return f"It uses {CLOCK}\n  {uses[0].place}"
-    return f"A library that it calls may use {UNSEEDED}, or the clock; {USE_PARAMETER}"

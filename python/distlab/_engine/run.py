@@ -8,7 +8,7 @@ from distlab import _core
 from distlab._base import notices
 from distlab._base.checks import boolean, check_seed, short, warn
 from distlab._diagnostics.collect import Diagnosis
-from distlab._inputs.call import resolve
+from distlab._inputs.call import FirstRows, resolve
 from distlab._inputs.whole_call import names_all_unknown
 from distlab._outputs.block import run_block
 from distlab._outputs.job import job_of_row
@@ -75,8 +75,8 @@ def run(
         how = {"keep": keep, "trace": trace, "budget": budget, "token": token, "record": record}
         return model._run_cluster(seed=seed, choices=choices, ask=ask, **how, **params)
     with notices.recording(), _reading_policies_once():
-        plan = resolve(model, params, single_for="dl.run")
         seed, decide = check_seed(seed), check_decide(choices, record, ask)
+        plan = resolve(model, params, single_for="dl.run", first_rows=FirstRows(seed))
         row, key = plan.rows.reshape(()), int(_core.row_keys(seed, 1, 1, True).flat[0])
         model = plan.model
         job = job_of_row(model, row, plan.pool, key, keep, trace, budget, token, decide)

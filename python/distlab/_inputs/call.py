@@ -13,7 +13,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterable, Mapping, Sequence
-from typing import Any
+from typing import TYPE_CHECKING, Any, NamedTuple, cast
 
 import numpy as np
 
@@ -26,11 +26,25 @@ from distlab._inputs.design import Axis, Plan
 from distlab._inputs.model import Model, find
 from distlab._inputs.table import fault_as_plan, plan_hint
 
+if TYPE_CHECKING:
+    from distlab._core import Token
+    from distlab._inputs.user_code.own import OwnModel
+
 # What else a list may have been meant as, by the type of the parameter.
 _OTHER_USES = {
     "distribution": ", or dl.empirical(...) for samples",
     "table": ", or dl.table(...) for a table",
 }
+
+
+class FirstRows(NamedTuple):
+    """How a call runs its rows. A function is called for the first of them, which shows its columns."""
+
+    seed: int = 1
+    reps: int = 1
+    crn: bool = True
+    mask: bool = False  # whether the call goes on after a row has failed
+    token: Token | None = None
 
 
 def resolve(
@@ -42,6 +56,7 @@ def resolve(
     check: bool = True,
     single_for: str = "",
     exact: bool = False,
+    first_rows: FirstRows | None = None,
 ) -> Plan:
     """Return the plan of a call with the arguments of ``dl.sweep``.
 
@@ -51,7 +66,7 @@ def resolve(
     first_argument = model
     axes = list(axes)
     varied = _design.list_varied(axes, design) if is_code(model) else {}
-    model, given = _read_first_argument(model, dict(params), varied)
+    model, given = _read_first_argument(model, dict(params), varied, has_plan=True)
     if axes or design is not None:
         axes, design = model.prepare_axes(axes, design)
     settings = _design.Settings(model, given, axes, design)
@@ -68,6 +83,11 @@ def resolve(
     chosen_places = {name.replace(".model.", ".").removesuffix(dotted.MEAN) for name in plan.chosen}
     plan.brought = brought - chosen_places
     plan.unchanged_in_preset = of_preset.list_unchanged(first_argument, params)
+    if is_code(first_argument) and not hasattr(first_argument, "_as_model"):
+        from distlab._inputs.user_code import own_first_run
+
+        rows = own_first_run.list_rows(plan, first_rows or FirstRows())
+        plan.model = own_first_run.learn(cast("OwnModel", plan.model), rows)
     return plan
 
 
@@ -143,7 +163,7 @@ def find_with(
 
 
 def _read_first_argument(
-    model: Any, given: dict[str, Any], varied: Mapping[str, Any]
+    model: Any, given: dict[str, Any], varied: Mapping[str, Any], *, has_plan: bool = False
 ) -> tuple[Model, dict[str, Any]]:
     """Return the model, and the keywords with those of a preset or a cluster.
 
@@ -155,11 +175,9 @@ def _read_first_argument(
     elif hasattr(model, "_as_model"):
         found, given = model._as_model(given, varied)
     elif is_code(model):
-        from distlab._base import user_module
         from distlab._inputs.user_code.own_function import model_of
 
-        found = model_of(model, {**varied, **given})
-        found.reference = user_module.find_reference(model)
+        found = model_of(model, {**varied, **given}, has_plan=has_plan)
     else:
         found = find(model)
     given = found.prepare(given)

@@ -84,9 +84,12 @@ class Hooks:
     def check_job(self, job: Job, dims: Sequence[str]) -> None:
         """Refuse a sweep before its first row, for a reason that the core does not know."""
 
-    def needs_worker_check(self) -> bool:
-        """Whether a row from another process should be run again here, to compare the two."""
-        return False
+    def check_repetitions(self, job: Job) -> None:
+        """Refuse repetitions that would all be equal because of a fixed seed."""
+
+    def list_kept_rows(self, job: Job) -> list[tuple[int, int]]:
+        """The point and repetition of each row whose results this process has, and gives without a call."""
+        return []
 
     def replay(self, sweep: Sweep, point: int, rep: int, **options: Any) -> Run | None:
         """Repeat a row of a sweep, if the model has its own way to do so."""

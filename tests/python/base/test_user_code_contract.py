@@ -219,16 +219,16 @@ def test_a_node_that_cannot_be_repeated_is_reported(start, draw, words):
 @pytest.mark.parametrize(
     ("draw", "words"),
     [
-        (lambda: np.random.default_rng().random(), "in value. It uses a generator without a seed"),
+        (lambda: np.random.default_rng().random(), "uses a generator without a seed"),
         (lambda: random.Random().random() > 2, "uses a generator without a seed"),
-        (lambda: time.perf_counter_ns(), "It uses the real clock"),
-        (count_call, "It changes COUNTS"),
+        (lambda: time.perf_counter_ns(), "two results for one seed, in value; it may use a clock"),
+        (count_call, "changes COUNTS"),
     ],
 )
 @pytest.mark.may_warn("own_code")
 def test_a_function_that_cannot_be_repeated_is_told_why(draw, words):
     with pytest.warns(dl.DistlabWarning, match=words):
-        dl.run(lambda: {"value": draw()})
+        dl.sweep(lambda: {"value": draw()}, reps=2).replay(0, 0)
 
 
 def test_a_list_that_outlives_the_runs_of_a_function_is_reported():

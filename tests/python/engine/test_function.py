@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import concurrent.futures
 import functools
 import math
 import random
+import time
 import traceback
 from fractions import Fraction
 from typing import Literal
@@ -161,11 +163,59 @@ def test_a_class_called_generator_is_no_source_of_random_numbers():
     assert not dl.run(count_packets).warnings
 
 
-@pytest.mark.parametrize("function", [seeds_python, seeds_numpy, makes_generator, makes_bit_generator])
-def test_a_fixed_seed_is_reported_in_every_call(function):
-    for _ in range(2):
-        with pytest.warns(dl.DistlabWarning, match="all repetitions"):
-            assert dl.sweep(function).reps == 1
+def gives_scipy_a_seed():
+    from scipy import stats
+
+    return stats.expon.rvs(random_state=42)
+
+
+def gives_distlab_a_seed():
+    return dl.exponential(1).sample(seed=42)
+
+
+def ignores_its_seed(seed):
+    return makes_generator()
+
+
+@pytest.mark.parametrize(
+    "function",
+    [
+        seeds_python,
+        seeds_numpy,
+        makes_generator,
+        makes_bit_generator,
+        gives_distlab_a_seed,
+        ignores_its_seed,
+        pytest.param(gives_scipy_a_seed, marks=pytest.mark.tier(1)),
+    ],
+)
+def test_repetitions_of_a_fixed_seed_are_refused_with_its_line(function):
+    for reps in (None, 2):
+        with pytest.raises(dl.FunctionError, match=r"all repetitions.*\n.*line \d+ of test_function.py: .*42"):
+            dl.sweep(function, reps=reps)
+    once = dl.sweep(function, reps=1)
+    assert once["value"] == dl.run(function).value
+    with pytest.raises(dl.FunctionError, match="fixed seed"):
+        dl.sweep(function, reps=1, precision=0.01)
+
+
+@pytest.mark.may_warn("own_code")
+def test_repetitions_of_a_copied_generator_are_refused():
+    with pytest.raises(dl.FunctionError, match="in the parameter source"):
+        dl.sweep(lambda source=None: source.random(), source=random.Random(1))
+
+
+def test_a_fixed_seed_may_build_what_all_runs_share(seen):
+    def model(random):
+        math.seen.append(1)
+        return makes_generator() + (random.random() < 1e-9)
+
+    assert dl.sweep(model, reps=4).reps == len(seen) == 4
+
+
+def test_one_reseeded_generator_of_two_is_reported():
+    with pytest.warns(dl.DistlabWarning, match="calls random.seed"):
+        dl.sweep(lambda: seeds_python() + np.random.random(), reps=3)
 
 
 def test_values_that_hold_a_global_generator_draw_independently():
@@ -247,20 +297,47 @@ def test_the_generator_of_a_run_takes_no_seed():
 
 
 def test_a_formula_that_draws_later_is_refused():
+    gap = dl.exponential(1)
     with pytest.raises(dl.FunctionError, match="taken for a formula"):
-        dl.sweep(lambda noise=0: random.random() if noise else 0.0, noise=[0, 1])
+        dl.sweep(lambda noise=0: gap.sample() if noise else 0.0, noise=[0, 1])
 
 
-def test_the_first_run_is_made_once(seen):
-    def counted(random, shift=0):
+def test_a_function_that_names_random_or_a_clock_is_no_formula():
+    values = dl.sweep(lambda noise=0: random.random() if noise else 0.0, noise=[0, 1]).array["value"]
+    assert [len(set(point)) for point in values] == [1, 20]
+    assert dl.sweep(lambda: time.perf_counter()).reps == 20
+
+
+@pytest.mark.parametrize(
+    "options", [{}, {"seed": None}, {"crn": False}, {"executor": "threads"}, {"checkpoint": "rows.db"}], ids=str
+)
+def test_a_function_is_called_once_for_each_row(seen, options, tmp_path, monkeypatch):
+    def counted(random, shift=0.0, gap=dl.exponential(1), sizes=(1,)):  # noqa: B008
         math.seen.append(shift)
         return random.random() + shift
 
-    dl.run(counted)
-    seen.clear()
-    dl.run(counted)
-    dl.run(counted, shift=1)
-    assert seen == [0, 1, 1]
+    monkeypatch.chdir(tmp_path)
+    sweep = dl.sweep(counted, shift=[0.1 + 0.2, 1], reps=2, **options)
+    assert len(seen) == 4
+    assert sweep.replay(0, 0).value == sweep.array["value"][0, 0] and len(seen) == 5
+
+
+def test_a_run_and_a_formula_are_one_call(seen):
+    dl.run(lambda random: math.seen.append(0) or random.random(), seed=7)
+    dl.sweep(lambda size=1: math.seen.append(size) or size, size=[1, 2])
+    assert seen == [0, 1, 2]
+
+
+@pytest.mark.may_warn("failed")
+def test_rows_that_fail_before_the_first_result_are_not_called_again(seen):
+    dl.sweep(lambda random, by=1: math.seen.append(by) or 1 / by, by=[0, 1], reps=2, errors="mask")
+    assert seen == [0, 0, 1, 1]
+
+
+def test_no_worker_repeats_the_first_row(seen):
+    with concurrent.futures.ThreadPoolExecutor(1) as executor:
+        dl.sweep(lambda rng: math.seen.append(1) or rng.random(), reps=3, executor=executor)
+    assert len(seen) == 3
 
 
 def divides(random, by=1):

@@ -165,8 +165,9 @@ def test_an_assignment_does_not_outdate_a_checkpoint(wrap, tmp_path):
 
 
 def test_a_worker_that_gives_another_row_is_reported():
-    with pytest.warns(dl.DistlabWarning, match="another result in a worker than in this process, in pid"):
-        dl.sweep(lambda random, n=1: {"pid": os.getpid() + n}, n=[1, 2], reps=2, executor="processes")
+    sweep = dl.sweep(lambda random, n=1: {"pid": os.getpid() + n}, n=[1, 2], reps=2, executor="processes")
+    with pytest.warns(dl.DistlabWarning, match="two results for one seed, in pid"):
+        sweep.replay(1, 1)
 
 
 def report(random, size=1):

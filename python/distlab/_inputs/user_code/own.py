@@ -219,9 +219,13 @@ class OwnModel(ModelWithValues):
         """Refuse a sweep before its first row."""
         self._need_code().check(job, dims)
 
-    def needs_worker_check(self) -> bool:
-        """Whether a row from another process should be run again here, to compare the two."""
-        return self._need_code().needs_worker_check()
+    def check_repetitions(self, job: Job) -> None:
+        """Refuse repetitions that would all be equal because of a fixed seed."""
+        self._need_code().check_repetitions(job)
+
+    def list_kept_rows(self, job: Job) -> list[tuple[int, int]]:
+        """The point and repetition of each row whose results this process has, and gives without a call."""
+        return self._need_code().list_kept_rows(job)
 
     def replay(self, sweep: Sweep, point: int, rep: int, **options: Any) -> Run | None:
         """Warn if the code was edited, and let it repeat a row in its own way if it has one."""

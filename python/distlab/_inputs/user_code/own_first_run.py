@@ -1,174 +1,225 @@
-"""The first run of a function, which shows its results and where its random numbers come from.
+"""The first row of a function, which shows its results and where its random numbers come from.
 
-Studies need the columns before any row, and a checkpoint may hold all rows. So the findings are kept for each
-version of the code and each first point, and the checks that take further runs are made once for a version.
+A call needs the columns before it can plan its rows. So its first row is called early, and kept until the
+core asks for it. A study needs the columns before it has any rows, and starts with the values of its call.
 """
 
 from __future__ import annotations
 
 import time
-from collections.abc import Collection, Mapping, Sequence
-from typing import TYPE_CHECKING, Any, NamedTuple
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import TYPE_CHECKING, Any, NamedTuple, cast
 
-import numpy as np
-
-from distlab._base import notices, repeatable
-from distlab._base.aliases import JsonObject
+from distlab import _core
+from distlab._base import notices
+from distlab._base.aliases import Array, JsonObject
 from distlab._base.checks import warn
 from distlab._base.node_error import FunctionError
+from distlab._base.reachable_code import Reach
 from distlab._inputs import design
-from distlab._inputs.user_code import own_left_out, own_results, own_rows
+from distlab._inputs.user_code import own_left_out, own_randomness, own_results, own_rows
 from distlab._inputs.user_code.own_code import list_code
-from distlab._inputs.user_code.own_labels import identify
 
 if TYPE_CHECKING:
+    from distlab._inputs.call import FirstRows
     from distlab._inputs.user_code.own import OwnModel
     from distlab._inputs.user_code.own_function import Function, Point
+    from distlab._outputs.job import Job
 
-REMEMBERED_MAX = 256
+USE_PARAMETER = "draw from a parameter `random` or `rng`"
 
 
 class Findings(NamedTuple):
-    """What the first run has shown."""
+    """What the first row has shown. Pickled results hold the members by position."""
 
     columns: list[JsonObject]
     is_exact: bool = False  # whether all repetitions would be equal, as those of a formula are
     used: frozenset[str] = frozenset()  # the global generators from which it draws
-    reseeded: frozenset[str] = frozenset()  # those of them that it gives a seed of its own
+    seeded: tuple[str, ...] = ()  # the places that may fix a seed, until two repetitions have differed
     changed: frozenset[str] = frozenset()  # the global values that it changes
     warnings: tuple[notices.Notice, ...] = ()
     left_out: frozenset[str] | None = frozenset()  # keys of results; None for all that have no column
-    repeats_quickly: bool = False  # whether a row is cheap to check by running it again
+    seconds: float = 0.0  # that the row took
 
 
-class _Checks(NamedTuple):
-    """What further runs have shown."""
+class Row(NamedTuple):
+    """A row of a call."""
 
-    repeats: bool
-    reseeded: frozenset[str]
-    warnings: tuple[notices.Notice, ...]
-
-
-_findings: dict[str, Findings] = {}  # by the digests of the code and of the point
-_checks: dict[str, _Checks] = {}  # by the digests of the code, and by what the first run drew from
+    place: tuple[int, int]  # the numbers of its point and its repetition
+    parameters: Array
+    pool: Sequence[Array]
+    key: int
 
 
-def find(model: OwnModel, code: Function, values: Mapping[str, Sequence[Any]]) -> Findings:
-    """Run the function at the first point of a call, unless that was done before, and issue the warnings.
+class Kept(NamedTuple):
+    """A row that was called before the core has asked for it."""
 
-    With errors="mask", the first point may be one that fails. Then the last and the defaults are tried.
-    """
-    first = {name: given[0] for name, given in values.items() if given}
-    last = {name: given[-1] for name, given in values.items() if given}
-    points = {_identify_point(point): point for point in (first, last, {})}
-    failures = []
-    for mark, point in points.items():
-        key = f"{model.code()} {model.definition['params']} {mark}"
+    place: tuple[int, int]
+    outcome: list[own_results.Stored] | Exception
+    next_numbers: Mapping[str, float]  # of the global generators from which it drew
+    has_drawn: bool = False  # whether distlab has drawn for it
+
+
+def list_rows(plan: design.Plan, first_rows: FirstRows) -> Iterator[Row]:
+    """Yield the rows of a call that may be tried for its columns: the first, or all if errors are masked."""
+    for point, parameters in enumerate(plan.rows.reshape(-1, 1)):
+        for rep in range(first_rows.reps):
+            if first_rows.token is not None and first_rows.token.cancelled:
+                raise _core.Cancelled(f"{plan.model.name}: stopped before its first result")
+            key = _core.row_keys(first_rows.seed, 1, 1, first_rows.crn, point, rep).item()
+            yield Row((point, rep), parameters.reshape(()), plan.pool, key)
+            if not first_rows.mask:
+                return
+
+
+def guess_rows(model: OwnModel, values: Mapping[str, Sequence[Any]]) -> Iterator[Row]:
+    """Yield rows for a study: with the first of its values and, should that fail, the last or none."""
+    for end in (slice(1), slice(-1, None), slice(0)):
+        point = {name: value for name, given in values.items() for value in given[end]}
+        labels = {name: model.label(name, value) for name, value in point.items() if name in model.labelled}
+        _, row, pool = design.write_rows(model, design.Settings(model, model.prepare(point | labels)))
+        yield Row((0, 0), row, pool.arrays, _core.row_keys(1, 1, 1, True).item())
+
+
+def learn(model: OwnModel, rows: Iterable[Row]) -> OwnModel:
+    """Call rows until one succeeds, and return the model with its columns. If none does, raise."""
+    code = cast("Function", model.own_code)
+    failures: list[Exception] = []
+    for row in rows:
         try:
-            found = _findings.get(key) or _run_first(model, code, point)
-        except FunctionError as failure:
-            failures.append(failure)
+            _core.check(model.key, row.parameters.reshape(1), row.pool)
+        except ValueError as refusal:
+            failures.append(refusal)
             continue
-        _remember(_findings, key, found)
-        warn(*found.warnings)
-        return found
-    raise failures[0] from failures[0].__cause__
+        outcome = _keep(model, code, row).outcome
+        if not isinstance(outcome, Exception):
+            break
+        failures.append(outcome)
+    else:
+        raise failures[0] from failures[0].__cause__
+    warn(*code.found.warnings)
+    for column in code.found.columns:
+        if column["name"] in code.parameter_names:
+            raise TypeError(f"{code.title}: {column['name']} is a parameter, so give the result another name")
+    definition = model.definition.copy()
+    definition["results"] = code.found.columns
+    definition["exact"] = code.found.is_exact
+    learned = model.redefined(definition)
+    learned.reference = model.reference
+    return learned
 
 
-def _identify_point(point: Mapping[str, object]) -> str:
-    return repr([(name, type(value).__name__, identify(value)) for name, value in point.items()])
+def _keep(model: OwnModel, code: Function, row: Row) -> Kept:
+    """Call a row unless it is kept already, and keep it. The first that succeeds gives the findings."""
+    point = code.at(model, row.parameters, row.pool)
+    identity = (point.identify(), row.key)
+    if identity not in code.kept:
+        try:
+            code.kept[identity] = _observe(model, code, point, row)
+        except Exception as error:  # noqa: BLE001 - it is the user's code
+            code.kept[identity] = Kept(row.place, own_rows.explain(code.title, error), {})
+    return code.kept[identity]
 
 
-def _remember(memory: dict[str, Any], key: str, value: object) -> None:
-    memory.pop(key, None)
-    memory[key] = value
-    for oldest in list(memory)[:-REMEMBERED_MAX]:
-        memory.pop(oldest, None)
+def _observe(model: OwnModel, code: Function, point: Point, row: Row) -> Kept:
+    before = None if code.found.columns else Reach(code.function)
+    with code.session():
+        began = time.perf_counter()
+        results, run_draws = code.call(point, row.key)
+        seconds = time.perf_counter() - began
+        next_numbers = code.peek_used(row.key)
+    if before is None:
+        return Kept(row.place, code.convert(results), next_numbers, run_draws.has_drawn)
 
-
-def _run_first(model: OwnModel, code: Function, values: Mapping[str, Any]) -> Findings:
-    labels = {name: model.label(name, value) for name, value in values.items() if name in model.labelled}
-    _, row, pool = design.write_rows(model, design.Settings(model, model.prepare({**values, **labels})))
-    design.check_rows(model, row, pool)
-    point = code.at(model, row, pool.arrays)
-    try:
-        with code.session():
-            found = _observe(code, point, model.code())
-    except Exception as error:  # noqa: BLE001 - it is the user's code
-        failure = own_rows.explain(code.title, error)
-        raise failure from failure.__cause__
-    now = list_code(code.reached)
-    return found._replace(changed=frozenset(name for name in now if now[name] != model.code().get(name)))
-
-
-def _observe(code: Function, point: Point, digests: Mapping[str, str]) -> Findings:
-    began = time.perf_counter()
-    results, run_draws = code.call(point, 0)
-    seconds = time.perf_counter() - began
-    next_numbers = code.peek()
-    used = code.list_used(next_numbers)
     left_out = own_left_out.find(results, code.parameter_names)
-    columns = own_results.describe({key: value for key, value in results.items() if key not in left_out})
-    first = _as_bytes(columns, results, left_out)
-    is_given_numbers = bool(code.generators) or run_draws.has_drawn
-
-    key = f"{digests} {sorted(used)} {is_given_numbers}"
-    if (checks := _checks.get(key)) is None:
-        changes_values = list_code(code.reached) != digests
-        with notices.recording(silent=True) as warnings:
-            reseeded = _find_reseeded(code, point, {name: next_numbers[name] for name in used})
-            repeats = repeatable.check_function(
-                code.title,
-                code.function,
-                first,
-                lambda: _as_bytes(columns, code.call(point, 0)[0], left_out),
-                seconds=seconds,
-                must_repeat=changes_values or (not is_given_numbers and used == reseeded),
-                takes_generator=bool(code.generators),
-            )
-            if repeats and not is_given_numbers and not used:
-                repeats = repeatable.check_formula(code.title, code.function)
-        checks = _Checks(repeats, reseeded, tuple(warnings))
-    _remember(_checks, key, checks)
-    is_exact = checks.repeats and not is_given_numbers and used == checks.reseeded
-    of_results = (own_left_out.make_notice(code.title, left_out),) if left_out else ()
-    return Findings(
+    usable = {key: value for key, value in results.items() if key not in left_out}
+    columns = own_results.describe(usable)
+    stored = own_results.convert(columns, frozenset(usable), usable)
+    is_given_numbers = bool(code.generators or run_draws.has_drawn or next_numbers)
+    hints = own_randomness.read(before.functions, code.function, code.generators)
+    seeded = (*hints.seeded, *_list_held_generators(model))
+    doubts = _list_doubts(code, before, hints, is_given_numbers)
+    warnings = [own_left_out.make_notice(code.title, left_out)] if left_out else []
+    warnings += [notices.about_own_code(code.title, f"{code.title} {doubt}") for doubt in doubts]
+    digests, now = model.code(), list_code(code.reached)
+    code.found = Findings(
         columns,
-        is_exact,
-        used,
-        checks.reseeded,
-        warnings=(*of_results, *checks.warnings),
+        is_exact=not (is_given_numbers or seeded or doubts or hints.may_vary),
+        used=frozenset(next_numbers),
+        seeded=seeded,
+        changed=frozenset(name for name in now if now[name] != digests.get(name)),
+        warnings=tuple(warnings),
         left_out=frozenset(left_out),
-        repeats_quickly=checks.repeats and seconds < repeatable.REPEAT_SECONDS_MAX,
+        seconds=seconds,
     )
+    return Kept(row.place, stored, next_numbers, run_draws.has_drawn)
 
 
-def _as_bytes(
-    columns: list[JsonObject], results: Mapping[str, Any], left_out: Collection[str]
-) -> dict[str, bytes]:
-    kept = {key: value for key, value in results.items() if key not in left_out}
-    values = own_results.convert(columns, frozenset(column["key"] for column in columns), kept)
-    return {
-        column["name"]: np.asarray(value, float).tobytes()
-        for column, value in zip(columns, values, strict=True)
-    }
+def _list_held_generators(model: OwnModel) -> list[str]:
+    """Name the parameters with a generator in their value. Each run gets a copy, with the same numbers."""
+    return [
+        f"in the parameter {name}, which holds a generator"
+        for name, values in model.objects.items()
+        if Reach(list(values.values()), is_policy=False).has_own_generator
+    ]
 
 
-def _find_reseeded(code: Function, point: Point, next_numbers: Mapping[str, float]) -> frozenset[str]:
-    """Return the global generators that the function gives a fixed seed, and warn of them.
+def _list_doubts(
+    code: Function, before: Reach, hints: own_randomness.Hints, is_given_numbers: bool
+) -> list[str]:
+    """Return why a seed may not repeat the runs of a function. `before` is older than its first row."""
+    doubts = []
+    after, renewed = Reach(code.function), own_randomness.list_renewed(before.functions)
+    changed = sorted(name for name in before.shared if before.parts[name] != after.parts.get(name))
+    growing = [name for name in changed if name.rpartition(".")[2] not in renewed]
+    if before.has_own_generator and not is_given_numbers:
+        doubts.append(f"uses a generator that was made outside it, which distlab cannot seed; {USE_PARAMETER}")
+    elif growing:
+        doubts.append(
+            f"changes {', '.join(growing)}, which all its runs share, so a run can depend on those before "
+            "it; create or reset that inside the function"
+        )
+    if hints.unseeded and not code.generators:  # one that is given a generator may make one as a fallback
+        doubts.append(
+            f"uses a generator without a seed, so a seed does not repeat its runs; {USE_PARAMETER}\n"
+            f"  {hints.unseeded[0]}"
+        )
+    return doubts
 
-    Such a generator has the same state after runs with different keys.
+
+def check_repetitions(job: Job, code: Function) -> None:
+    """Refuse repetitions of a function whose random numbers all have a fixed seed.
+
+    The first two repetitions show that: they have the same results, and neither has drawn from its run.
     """
-    places = repeatable.find_places(code.function, ("seed",)) if next_numbers else []
-    if not places:
-        return frozenset()
-    code.call(point, 1 << 40 | 1)  # this key changes the parameter `seed` and both global generators
-    reseeded = frozenset(name for name, number in code.peek().items() if number == next_numbers.get(name))
+    if not code.found.seeded or job.keys.shape[1] < 2:
+        return
+    model = cast("OwnModel", job.model)
+    point = max((kept.place[0] for kept in code.kept.values()), default=0)  # earlier ones have failed
+    parameters = job.rows[point : point + 1]
+    _core.check(model.key, parameters, job.pool)
+    rows = (Row((point, rep), parameters.reshape(()), job.pool, int(job.keys[point, rep])) for rep in (0, 1))
+    first, second = (_keep(model, code, row) for row in rows)
+    if isinstance(first.outcome, Exception) or isinstance(second.outcome, Exception):
+        return
+    reseeded = sorted(name for name, _ in first.next_numbers.items() & second.next_numbers.items())
+    draws_from_run = (
+        first.has_drawn
+        or second.has_drawn
+        or first.next_numbers != second.next_numbers
+        or own_randomness.may_use(code.function, code.generators)
+    )
+    places = "".join(f"\n  {place}" for place in code.found.seeded[:3])
+    if not draws_from_run and own_results.are_equal(first.outcome, second.outcome):
+        raise FunctionError(
+            f"{code.title} has a fixed seed, so all repetitions would be equal. Give it a parameter `seed` "
+            f"and use that in its place, or ask for one run with reps=1{places}"
+        )
     if reseeded:
-        calls = " and ".join(f"{name}.seed" for name in sorted(reseeded))
+        calls = " and ".join(f"{name}.seed" for name in reseeded)
         sentence = (
-            f"{code.title} calls {calls}, so all repetitions draw the same numbers. Remove that call, since "
-            f"distlab seeds each run, or add a parameter `seed` and pass that\n  {places[0]}"
+            f"{code.title} calls {calls}, so all repetitions draw the same numbers there. Remove that call, "
+            f"since distlab seeds each run{places}"
         )
         warn(notices.about_own_code(code.title, sentence))
-    return reseeded
+    code.found = code.found._replace(seeded=())

@@ -8,16 +8,17 @@ import random
 import sys
 import threading
 from collections.abc import Callable, Generator, Iterator, Mapping, Sequence
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple, cast
 
 import numpy as np
 
-from distlab._base import draws, user_output
+from distlab._base import draws, user_module, user_output
 from distlab._base.aliases import Array
 from distlab._base.checks import warn
 from distlab._base.notices import about_own_code
 from distlab._base.random_of_run import RandomOfRun
 from distlab._inputs import design
+from distlab._inputs.distribution import Distribution
 from distlab._inputs.user_code import own, own_first_run, own_results, own_signature
 from distlab._inputs.user_code.own_code import Code
 from distlab._inputs.user_code.own_copies import private_copies, warn_of_copies
@@ -51,8 +52,15 @@ _global_generators = threading.RLock()  # the threads of a process must take tur
 class Point(NamedTuple):
     """What all runs of a point share."""
 
+    values: Mapping[str, object]
     make_arguments: Callable[[], Mapping[str, object]]
     names: dict[int, str]  # of the parameters, by the id of their values; each distribution has its stream
+    labels: Mapping[str, object]  # of the values that are objects
+
+    def identify(self) -> str:
+        """A text that is equal for equal points only."""
+        values = {**self.values, **self.labels}.values()
+        return repr([value.key() if isinstance(value, Distribution) else value for value in values])
 
 
 class Function(Code):
@@ -69,12 +77,20 @@ class Function(Code):
         self._own_names = {name: argument.name for name, argument in signature.arguments.items()}
         self.found = own_first_run.Findings([])
         self._prints_to_stderr = user_output.goes_to_stderr.get()
+        self.kept: dict[tuple[str, int], own_first_run.Kept] = {}  # by the point and the key
+
+    def __getstate__(self) -> dict[str, Any]:
+        return {name: value for name, value in vars(self).items() if name != "kept"}
+
+    def __setstate__(self, state: dict[str, Any]) -> None:
+        vars(self).update(state, kept={})
 
     def at(self, model: own.OwnModel, row: Array, pool: Sequence[Array]) -> Point:
         """Return the arguments at one point."""
         values = {self._own_names[name]: value for name, value in model.keywords(row, pool).items()}
-        labelled = [self._own_names[name] for name in model.labelled]
-        return Point(private_copies(values, labelled), {id(value): name for name, value in values.items()})
+        labels = {self._own_names[name]: model.read(name, row, pool) for name in model.labelled}
+        names = {id(value): name for name, value in values.items()}
+        return Point(values, private_copies(values, labels), names, labels)
 
     @contextlib.contextmanager
     def session(self) -> Iterator[None]:
@@ -91,8 +107,7 @@ class Function(Code):
 
     def call(self, point: Point, key: int) -> tuple[Mapping[str, Any], draws.Draws]:
         """Run the function once. Return its results, and what it drew from distributions."""
-        random.seed(key + MODULE_OFFSET)
-        np.random.seed(key & 0xFFFFFFFF)
+        _seed_global_generators(key)
         run_draws = draws.begin(key, point.names)
         keywords = dict(point.make_arguments())
         for name in self.generators:
@@ -104,28 +119,36 @@ class Function(Code):
             raise own_results.BadResult(f"it calls exit({stop.code!r}); return its results instead") from None
 
     @staticmethod
-    def peek() -> dict[str, float]:
-        """Return the next number of each global generator, which shows whether a run has used it."""
-        return {"random": random.random(), "numpy.random": np.random.random()}
-
-    @staticmethod
-    def list_used(next_numbers: Mapping[str, float]) -> frozenset[str]:
-        """Return the global generators that a run with the key 0 has used, given `peek` after it."""
-        return frozenset(name for name, number in next_numbers.items() if number != _UNUSED[name])
+    def peek_used(key: int) -> dict[str, float]:
+        """Return the next number of each global generator from which the run with this key has drawn."""
+        next_numbers = _peek()
+        if key:
+            _seed_global_generators(key)
+        unused = _peek() if key else _UNUSED
+        return {name: number for name, number in next_numbers.items() if number != unused[name]}
 
     def row(self, point: Point, key: int) -> Generator[Any, None, None]:
         """The steps of one row."""
         yield None
-        if not self.found.is_exact:
+        if self.kept and (kept := self.kept.pop((point.identify(), key), None)):
+            if isinstance(kept.outcome, Exception):
+                raise kept.outcome
+            yield kept.outcome
+        elif not self.found.is_exact:
             yield self._select(self.call(point, key)[0])
-            return
-        results, run_draws = self.call(point, 0)
-        if run_draws.has_drawn or self.list_used(self.peek()) - self.found.reseeded:
-            raise own_results.BadResult(
-                "it draws random numbers here, but drew none in its first run, so it was taken for a "
-                "formula; give it a parameter `random`"
-            )
-        yield self._select(results)
+        else:
+            results, run_draws = self.call(point, 0)
+            if run_draws.has_drawn or self.peek_used(0):
+                raise own_results.BadResult(
+                    "it draws random numbers here, but drew none in its first run, so it was taken for a "
+                    "formula; give it a parameter `random`"
+                )
+            yield self._select(results)
+
+    def convert(self, results: Mapping[str, Any]) -> list[own_results.Stored]:
+        """Return the results of a run as the core takes them."""
+        keys = frozenset(column["key"] for column in self.found.columns)
+        return own_results.convert(self.found.columns, keys, self._select(results))
 
     def _select(self, results: Mapping[str, Any]) -> Mapping[str, Any]:
         """Return the results without those that are left out."""
@@ -148,16 +171,42 @@ class Function(Code):
             )
             warn(about_own_code(self.title, sentence))
 
-    def needs_worker_check(self) -> bool:
-        """Whether a row from another process should be run again here, to compare the two."""
-        return self.found.repeats_quickly
+    def check_repetitions(self, job: Job) -> None:
+        """Refuse repetitions that would all be equal because of a fixed seed."""
+        self.list_kept_rows(job)
+        own_first_run.check_repetitions(job, self)
+
+    def list_kept_rows(self, job: Job) -> list[tuple[int, int]]:
+        """Return the places of the kept rows that are among those of a job, and drop the others."""
+        model, (points, reps) = cast("own.OwnModel", job.model), job.keys.shape
+        for identity, kept in list(self.kept.items()):
+            point, rep = kept.place
+            is_in_job = point < points and rep < reps and identity[1] == job.keys[point, rep]
+            if not is_in_job or identity[0] != self.at(model, job.rows[point], job.pool).identify():
+                del self.kept[identity]
+        return [kept.place for kept in self.kept.values()]
 
 
+def _seed_global_generators(key: int) -> None:
+    random.seed(key + MODULE_OFFSET)
+    np.random.seed(key & 0xFFFFFFFF)
+
+
+def _peek() -> dict[str, float]:
+    return {"random": random.random(), "numpy.random": np.random.random()}
+
+
+# What `_peek` gives after a run with the key 0 that has drawn nothing.
 _UNUSED = {"random": random.Random(MODULE_OFFSET).random(), "numpy.random": np.random.RandomState(0).random()}
 
 
-def model_of(function: Callable[..., object], given: Mapping[str, Any]) -> own.OwnModel:
-    """The model of a function for one call. The function is run at the first point, to learn its results."""
+def model_of(
+    function: Callable[..., object], given: Mapping[str, Any], *, has_plan: bool = False
+) -> own.OwnModel:
+    """The model of a function for one call.
+
+    If the call `has_plan`, the model has no columns until `own_first_run.learn` gets the rows of that plan.
+    """
     given = _expand_axes(given)
     signature = own_signature.read(function, given)
     values = _list_given_values(signature, given)
@@ -175,21 +224,14 @@ def model_of(function: Callable[..., object], given: Mapping[str, Any]) -> own.O
         params=fields,
         results=[{"name": "_not_yet_known", "type": "double"}],
     )
-    code = Function(function, signature)
-    trial = own.make(code, defaults, definition)
+    model = own.make(Function(function, signature), defaults, definition)
+    model.reference = user_module.find_reference(function)
     for name in given:
-        _check_name(trial, signature, name)
+        _check_name(model, signature, name)
     for name in signature.arguments:
-        trial.add_values(name, values[name])
-    warn_of_copies(function, signature, {name: values[name] or [defaults[name]] for name in trial.labelled})
-    code.found = own_first_run.find(trial, code, values)
-    for column in code.found.columns:
-        if column["name"] in signature.arguments:
-            raise TypeError(f"{code.title}: {column['name']} is a parameter, so give the result another name")
-    definition = definition.copy()
-    definition["results"] = code.found.columns
-    definition["exact"] = code.found.is_exact
-    return trial.redefined(definition)
+        model.add_values(name, values[name])
+    warn_of_copies(function, signature, {name: values[name] or [defaults[name]] for name in model.labelled})
+    return model if has_plan else own_first_run.learn(model, own_first_run.guess_rows(model, values))
 
 
 def _expand_axes(given: Mapping[str, Any]) -> dict[str, Any]:

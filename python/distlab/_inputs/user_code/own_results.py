@@ -358,3 +358,8 @@ def convert(columns: list[JsonObject], keys: frozenset[str], results: Mapping[st
         kind, value = column["type"], results.get(column["key"])
         stored.append(_UNDEFINED[kind] if value is None else _CONVERTERS[kind](column, value))
     return stored
+
+
+def are_equal(first: list[Stored], second: list[Stored]) -> bool:
+    """Whether two runs have the same results."""
+    return all(np.array_equal(a, b, equal_nan=True) for a, b in zip(first, second, strict=True))

@@ -64,7 +64,10 @@ class _Block:
     def end(self) -> list[Any]:
         """Finish the row and return its results."""
         assert self._steps is not None
-        return own_results.convert(self._columns, self._result_keys, next(self._steps))
+        results = next(self._steps)
+        if isinstance(results, list):  # those of a kept row are converted already
+            return results
+        return own_results.convert(self._columns, self._result_keys, results)
 
     def raised(self, error: Exception) -> str:
         """Keep the exception of `begin` or `end`, and return the text of the row's failure."""
