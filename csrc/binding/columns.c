@@ -7,6 +7,7 @@
 #include "app/app.h"
 #include "app/failed_requests.h"
 #include "binding/rows.h"
+#include "engine/base/listed.h"
 #include "engine/containers/rows.h"
 
 /* Rows copied out of the metrics for one group at a time. */
@@ -305,9 +306,10 @@ static const dlab_field *histogram_named(dlab_py_metrics *m, const char *name)
     return field;
 }
 
-/* Merge the histograms of a group's rows into `all`, whose cells are allocated in the arena. */
+/* Merge the histograms of a group's rows into `all`, whose cells are allocated in the arena. `runs` gets
+ * each of the n histograms, unless it is NULL. */
 static int gather(const dlab_py_metrics *m, const dlab_field *field, const int64_t *index, size_t n,
-                  char *row, dlab_arena *arena, dlab_histogram *all, dlab_error *err)
+                  char *row, dlab_arena *arena, dlab_histogram *all, dlab_histogram *runs, dlab_error *err)
 {
     if (dlab_histogram_open(all, arena, err) != DLAB_OK) return err->code;
     for (size_t i = 0; i < n; i++) {
@@ -315,6 +317,7 @@ static int gather(const dlab_py_metrics *m, const dlab_field *field, const int64
         if (dlab_py_metrics_load(m, (size_t)index[i], row, err) != DLAB_OK) return err->code;
         memcpy(&one, row + field->offset, sizeof one);
         if (one.count > 0) dlab_histogram_merge(all, &one, dlab_py_metrics_buckets(m));
+        if (runs != NULL) runs[i] = one;
     }
     return DLAB_OK;
 }
@@ -324,7 +327,7 @@ static int group_quantiles(const dlab_py_metrics *m, const dlab_field *field, co
                            char *row, dlab_arena *arena, dlab_buffer *cells, PyArrayObject *q, double *out,
                            dlab_error *err)
 {
-    dlab_histogram all;
+    dlab_histogram all, *runs = NULL;
     const uint64_t *pool = dlab_py_metrics_buckets(m);
     if (n == 1) {
         if (dlab_py_metrics_load(m, (size_t)index[0], row, err) != DLAB_OK) return err->code;
@@ -332,13 +335,18 @@ static int group_quantiles(const dlab_py_metrics *m, const dlab_field *field, co
     } else {
         dlab_arena_reset(arena);
         cells->count = 0;
-        if (gather(m, field, index, n, row, arena, &all, err) != DLAB_OK ||
+        runs = dlab_arena_alloc(arena, n + 1, sizeof(dlab_histogram), err); /* n can be 0 */
+        if (runs == NULL || gather(m, field, index, n, row, arena, &all, runs, err) != DLAB_OK ||
             dlab_histogram_pack(&all, cells, arena->memory, err) != DLAB_OK)
             return err->code;
         pool = DLAB_ROWS_OF(const uint64_t, *cells);
     }
-    for (npy_intp i = 0; i < PyArray_SIZE(q); i++)
-        out[i] = field->scale * dlab_histogram_quantile(&all, pool, dlab_py_doubles(q)[i]);
+    for (npy_intp i = 0; i < PyArray_SIZE(q); i++) {
+        const double level = dlab_py_doubles(q)[i];
+        double value = dlab_histogram_quantile(&all, pool, level);
+        if (runs != NULL) value = dlab_listed_quantile(runs, n, dlab_py_metrics_buckets(m), level, value);
+        out[i] = field->scale * value;
+    }
     return DLAB_OK;
 }
 
@@ -436,7 +444,8 @@ static PyObject *whole_histogram(const dlab_py_metrics *m, const dlab_field *fie
     char *row = PyMem_Malloc(m->view->row_size);
     if (row == NULL) return PyErr_NoMemory();
     PyThreadState *thread = PyEval_SaveThread();
-    const int code = gather(m, field, groups->index, (size_t)groups->offsets[1], row, &arena, &all, &err);
+    const size_t n = (size_t)groups->offsets[1];
+    const int code = gather(m, field, groups->index, n, row, &arena, &all, NULL, &err);
     PyEval_RestoreThread(thread);
     PyObject *result = code == DLAB_OK ? edges_and_counts(&all, field->scale) : dlab_py_raise(m->state, &err);
     dlab_arena_free(&arena);

@@ -6,6 +6,7 @@
  * the order statistics that enclose the quantile of so many values. With too few of them on one side, that
  * side has no limit. That share is a mean, so a known heavy tail widens its margin as it does any mean's. */
 #include "engine/base/estimator.h"
+#include "engine/base/listed.h"
 
 /* The share of the values above x, and how its estimate from these runs scatters. */
 typedef struct tail {
@@ -101,7 +102,8 @@ dlab_interval dlab_estimate_quantile(const dlab_merged_runs *m, double q, const 
                                      dlab_level *level, double *influence)
 {
     const double total = (double)m->all->count, x = dlab_histogram_quantile(m->all, m->all_cells, q);
-    dlab_interval v = { .mean = m->scale * x, .low = NAN, .high = NAN, .se = NAN, .n = (int64_t)m->n };
+    const double best = dlab_listed_quantile(m->runs, m->n, m->cells, q, x);
+    dlab_interval v = { .mean = m->scale * best, .low = NAN, .high = NAN, .se = NAN, .n = (int64_t)m->n };
     double runs = 0;
     for (size_t i = 0; i < m->n; i++) {
         runs += m->runs[i].count > 0;

@@ -17,6 +17,7 @@
 #include "engine/base/filled.h"
 #include "engine/base/lanes_four.h"
 #include "engine/base/lanes_two.h"
+#include "engine/base/listed.h"
 
 enum {
     BLOCK_MAX = 1024, /* values below 2^52: their sum stays below 2^62, that of their squares below 2^114 */
@@ -450,6 +451,8 @@ double dlab_histogram_quantile(const dlab_histogram *h, const uint64_t *pool, do
     const uint64_t rank = (uint64_t)dlab_quantile_rank(h->count, q);
     if (rank == 1) return (double)h->min;
     if (rank == (uint64_t)h->count) return (double)h->max;
+    const uint64_t *const values = dlab_listed_values(h, pool);
+    if (values != NULL) return (double)values[rank - 1];
     dlab_filled cell = dlab_filled_of(h, pool);
     uint64_t below = 0;
     while (dlab_filled_next(&cell) && below + cell.count < rank) {

@@ -20,7 +20,7 @@ from typing import Any, Literal, Self
 import numpy as np
 
 from distlab import _core
-from distlab._base import notices, on_screen
+from distlab._base import draws, notices, on_screen
 from distlab._base.notices import Notice
 from distlab._base.vocabulary import Vocabulary, synonym
 from distlab._core import UnknownNameError
@@ -247,8 +247,20 @@ def pieces(text: str, separator: str) -> list[str]:
     return [*parts, text[start:].strip()]
 
 
+class _DefaultSeed(int):
+    """The seed of a call that names none."""
+
+
+DEFAULT_SEED: int = _DefaultSeed(1)
+
+
 def check_seed(seed: object, checkpoint: object = None) -> int:
-    """Check the root seed. None takes a random seed from the operating system; the result records it."""
+    """Check the root seed. None takes a random seed from the operating system; the result records it.
+
+    The default is 1. Within a run of the user's code, it is a new seed that follows from that of the run.
+    """
+    if isinstance(seed, _DefaultSeed):
+        return draws.draw_seed()
     if seed is None and checkpoint is not None:
         raise ValueError("checkpoint needs a fixed seed, because seed=None uses another seed in each call")
     if seed is None:

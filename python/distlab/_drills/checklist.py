@@ -17,7 +17,7 @@ import numpy as np
 from distlab import _core
 from distlab._base import browser, files, intervals, units
 from distlab._base.aliases import FilePath, JsonObject
-from distlab._base.checks import check_seed, integer, real
+from distlab._base.checks import DEFAULT_SEED, check_seed, integer, real
 from distlab._drills import page, remedies
 from distlab._drills.incident import Incident, checked, playbooks
 from distlab._drills.remedies import Case, Effect, Interval
@@ -314,7 +314,7 @@ def drill_checklist(
     playbook: str,
     *,
     drills: int = 120,
-    seed: int | None = 1,
+    seed: int | None = DEFAULT_SEED,
     difficulty: int = 2,
     noise: float = 0.05,
     actions: int = 5,

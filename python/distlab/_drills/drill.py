@@ -14,7 +14,7 @@ import numpy as np
 
 from distlab import _core
 from distlab._base.aliases import JsonObject
-from distlab._base.checks import REPS_MAX, check_seed, integer, naming, one_of, real, short
+from distlab._base.checks import DEFAULT_SEED, REPS_MAX, check_seed, integer, naming, one_of, real, short
 from distlab._drills import console, page, staging
 from distlab._drills.incident import SEEN, Incident, checked
 from distlab._drills.playbook_values import Action, Briefing, Cause, Move, Signal, Telemetry, clock
@@ -100,7 +100,7 @@ class Drill:
         self,
         playbook: str = "unknown",
         *,
-        seed: int | None = 1,
+        seed: int | None = DEFAULT_SEED,
         difficulty: int = 1,
         noise: float = 0.05,
         actions: int = 5,

@@ -9,7 +9,7 @@ import numpy as np
 
 from distlab._base import fast, intervals, units
 from distlab._base.aliases import JsonObject
-from distlab._base.checks import REPS_MAX, Named, check_seed, integer, real, short, warn
+from distlab._base.checks import DEFAULT_SEED, REPS_MAX, Named, check_seed, integer, real, short, warn
 from distlab._base.notices import Notice
 from distlab._diagnostics.studies import HasWarnings, format_warnings, keeps_warnings, pass_on
 from distlab._drills import page
@@ -194,7 +194,7 @@ def score_policy(
     playbook: str = "unknown",
     *,
     drills: int = 100,
-    seed: int | None = 1,
+    seed: int | None = DEFAULT_SEED,
     difficulty: int = 1,
     noise: float = 0.05,
     actions: int = 5,

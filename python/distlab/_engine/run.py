@@ -5,8 +5,8 @@ from __future__ import annotations
 from contextlib import AbstractContextManager
 
 from distlab import _core
-from distlab._base import notices
-from distlab._base.checks import boolean, check_seed, short, warn
+from distlab._base import draws, notices
+from distlab._base.checks import DEFAULT_SEED, boolean, check_seed, short, warn
 from distlab._diagnostics.collect import Diagnosis
 from distlab._inputs.call import FirstRows, resolve
 from distlab._inputs.whole_call import names_all_unknown
@@ -20,7 +20,7 @@ def run(
     model,
     /,
     *,
-    seed=1,
+    seed=DEFAULT_SEED,
     keep=None,
     trace=False,
     budget=None,
@@ -38,7 +38,7 @@ def run(
         Name of the model. ``dl.models()`` lists all models. For a function, see ``dl.sweep``.
     seed : int from 0 to 2**64 - 1, or None
         Seed of the random numbers. The same seed gives the same run, which is also repetition 0 of a sweep
-        with this seed. None: a random seed.
+        with this seed. None: a random seed. Inside a run of your code, the default follows from that run.
     keep : True, str or list of str, optional
         Output tables to keep in the result. True: all of the model's own. "db.trace": one of a component.
     trace : bool or (begin, end)
@@ -79,6 +79,8 @@ def run(
         plan = resolve(model, params, single_for="dl.run", first_rows=FirstRows(seed))
         row, key = plan.rows.reshape(()), int(_core.row_keys(seed, 1, 1, True).flat[0])
         model = plan.model
+        if model.exact:
+            draws.give_back(seed)
         job = job_of_row(model, row, plan.pool, key, keep, trace, budget, token, decide)
         diagnosis = Diagnosis(plan)
         result = run_of_block(Run, job, run_block(job, (0, 1, 0, 1)), row, seed, plan.mutant, (0, 0), decide)

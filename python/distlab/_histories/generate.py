@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from distlab import _core
-from distlab._base.checks import integer, one_of, real, short
+from distlab._base.checks import DEFAULT_SEED, check_seed, integer, one_of, real, short
 from distlab._histories.history import History
 from distlab._histories.isolation_names import anomaly_number, level_name, levels
 
@@ -24,7 +24,7 @@ def generate_history(
     crash_rate: float = 0.0,
     bug_rate: float = 0.0,
     think: float = 1.0,
-    seed: int = 1,
+    seed: int = DEFAULT_SEED,
     level: str | None = None,
     steps: tuple[int, int] | None = None,
     abort_rate: float = 0.0,
@@ -60,7 +60,7 @@ def generate_history(
         raise TypeError(f"kind must be text, not {short(kind)}")
     kind = kind.replace("-", "_")
     sizes = (
-        integer("seed", seed, 0, 2**64 - 1),
+        check_seed(seed),
         integer("ops", ops, 0, 10**8),
         integer("clients", clients, 1, 10_000),
         integer("keys", keys, 1, 10**7),

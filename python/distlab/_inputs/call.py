@@ -66,7 +66,8 @@ def resolve(
     first_argument = model
     axes = list(axes)
     varied = _design.list_varied(axes, design) if is_code(model) else {}
-    model, given = _read_first_argument(model, dict(params), varied, has_plan=True)
+    is_single = bool(single_for)
+    model, given = _read_first_argument(model, dict(params), varied, has_plan=True, is_single=is_single)
     if axes or design is not None:
         axes, design = model.prepare_axes(axes, design)
     settings = _design.Settings(model, given, axes, design)
@@ -163,7 +164,12 @@ def find_with(
 
 
 def _read_first_argument(
-    model: Any, given: dict[str, Any], varied: Mapping[str, Any], *, has_plan: bool = False
+    model: Any,
+    given: dict[str, Any],
+    varied: Mapping[str, Any],
+    *,
+    has_plan: bool = False,
+    is_single: bool = False,
 ) -> tuple[Model, dict[str, Any]]:
     """Return the model, and the keywords with those of a preset or a cluster.
 
@@ -177,7 +183,7 @@ def _read_first_argument(
     elif is_code(model):
         from distlab._inputs.user_code.own_function import model_of
 
-        found = model_of(model, {**varied, **given}, has_plan=has_plan)
+        found = model_of(model, given, varied, has_plan=has_plan, is_single=is_single)
     else:
         found = find(model)
     given = found.prepare(given)

@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING
 
 from distlab._base.checks import RESERVED, nearest, seconds, short
 from distlab._base.notices import Notice, about_own_code
+from distlab._base.user_signature import signature_of
 from distlab._core import UnknownNameError
 from distlab._nodes.node import EVENTS, Node
 
@@ -66,7 +67,7 @@ def _collect_members(kind: type) -> dict[str, object]:
 
 def _accepts_arguments(method: FunctionType, count: int) -> bool:
     try:
-        inspect.signature(method).bind(*range(count + 1))
+        signature_of(method).bind(*range(count + 1))
     except TypeError:
         return False
     return True

@@ -16,6 +16,7 @@ from distlab._base.checks import nearest, short, suggestion
 from distlab._base.once import once
 from distlab._base.reachable_code import Reach
 from distlab._base.stand_in import beside_code
+from distlab._base.user_signature import signature_of
 from distlab._policies import signatures
 from distlab._policies.decisions import EVERYWHERE, Method, decisions
 from distlab._policies.signatures import VARIADIC, Code, name_of
@@ -89,7 +90,7 @@ def split(value: Any) -> tuple[Code | PolicyClass, dict[str, object]]:
     """Return the class or function behind a partial or an instance, and the arguments that it was given."""
     if isinstance(value, functools.partial):
         code, given = split(value.func)
-        positional = inspect.signature(value.func).bind_partial(*value.args).arguments
+        positional = signature_of(value.func).bind_partial(*value.args).arguments
         return code, given | positional | value.keywords
     if isinstance(value, type | PolicyClass) or inspect.isroutine(value) or hasattr(value, "__wrapped__"):
         return value, {}

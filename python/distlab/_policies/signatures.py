@@ -11,6 +11,7 @@ from inspect import Parameter
 from distlab._base import function_source
 from distlab._base.checks import nearest, suggestion, warn
 from distlab._base.notices import about_own_code
+from distlab._base.user_signature import signature_of
 from distlab._policies.decisions import EVERYWHERE, Method, decisions
 
 Code = Callable[..., object]
@@ -46,8 +47,8 @@ def decisions_of(kind: type) -> list[str]:
 def _through_decorators(function: Code) -> list[Parameter]:
     """Return a function's parameters, including those that a decorator passes on via *args or **kwargs."""
     if not (inspect.isfunction(function) and hasattr(function, "__wrapped__")):
-        return list(inspect.signature(function).parameters.values())
-    wrapper_parameters = inspect.signature(function, follow_wrapped=False).parameters
+        return list(signature_of(function).parameters.values())
+    wrapper_parameters = signature_of(function, follow_wrapped=False).parameters
     named = [p for p in wrapper_parameters.values() if p.kind not in VARIADIC]
     kinds = {p.kind for p in wrapper_parameters.values()}
     if len(named) == len(wrapper_parameters):
@@ -165,7 +166,7 @@ def check_class(kind: type, decision: str, used: Collection[str]) -> None:
             )
     inputs = {input_name for m in methods for input_name in m.inputs}
     for method_name in (method_name for method_name in uncalled if method_name[0] != "_"):
-        parameter_names = set(list(inspect.signature(member(method_name)).parameters)[1:])
+        parameter_names = set(list(signature_of(member(method_name)).parameters)[1:])
         if method_name.startswith(("on_", "record_")):
             raise TypeError(f"{name}.{method_name} is never called; rename or remove it ({method_list})")
         if parameter_names and parameter_names <= inputs:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import inspect
 import re
 from collections.abc import Collection, Mapping, Sequence
 from contextlib import suppress
@@ -13,6 +12,7 @@ from distlab._base.checks import naming, nearest, short, suggestion, unknown
 from distlab._base.descriptors import Field, accepted
 from distlab._base.policy_text import Parts, Value
 from distlab._base.stand_in import beside_code
+from distlab._base.user_signature import signature_of
 from distlab._base.vocabulary import PARAMETERS
 from distlab._policies import arguments as _arguments
 from distlab._policies import class_lookup, in_files, parameters, reading, signatures
@@ -170,7 +170,7 @@ def _readings(code: Code | PolicyClass, given: Collection[str]) -> list[PolicyCl
     if isinstance(code, type) and not signatures.has_method(code, "__call__"):
         candidate_decisions = signatures.decisions_of(code)
     else:
-        names = inspect.signature(code.__call__ if isinstance(code, type) else code).parameters.keys()
+        names = signature_of(code.__call__ if isinstance(code, type) else code).parameters.keys()
         candidate_decisions = sorted(
             decisions(), key=lambda candidate: -len(names & decisions()[candidate][1].inputs)
         )

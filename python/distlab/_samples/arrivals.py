@@ -15,6 +15,7 @@ from typing import Any
 import numpy as np
 
 from distlab._base import units
+from distlab._base.arrays import read_array
 from distlab._base.checks import plural, short, warn
 from distlab._base.files import LEGACY
 from distlab._inputs.table import ROWS_MAX, Table
@@ -302,7 +303,7 @@ def _read_in_memory(
 
 
 def _read_array(log: Log, source: Any, unit: str | None) -> Times:
-    array = np.asarray(source.to_numpy() if hasattr(source, "to_numpy") else source)
+    array = read_array("the array of times", source, are_samples=True)
     if array.dtype.kind == "O" and array.ndim == 1:
         array = np.array(
             [

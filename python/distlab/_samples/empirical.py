@@ -76,7 +76,7 @@ class Empirical:
         The samples say nothing about quantiles above 1 - 1/n. With fewer than 1000 samples, p99.9 is unknown
         and a DistlabWarning is issued.
         """
-        array = as_numbers("samples", samples.to_numpy() if hasattr(samples, "to_numpy") else samples)
+        array = as_numbers("samples", samples, are_samples=True)
         if array.ndim != 1 or not 1 <= array.size <= SAMPLES_MAX:
             raise ValueError(
                 f"samples must have shape (n,) with n from 1 to {SAMPLES_MAX}, not {array.shape}"

@@ -13,6 +13,7 @@ import numpy as np
 from distlab import _core
 from distlab._base import units
 from distlab._base.aliases import Axes, FilePath
+from distlab._base.arrays import read_array
 from distlab._base.checks import one_of, real, short, warn
 from distlab._markup.report import Report, Table
 from distlab._samples import load_test
@@ -280,7 +281,7 @@ def fit_scalability(
         nodes, throughput, source, test = tool_output
     elif throughput is None:
         nodes, throughput, source = load_test.read(nodes, columns, where)
-    arrays = [np.asarray(values) for values in (nodes, throughput)]
+    arrays = [read_array("nodes", nodes), read_array("throughput", throughput)]
     for name, values in zip(("nodes", "throughput"), arrays, strict=True):
         if values.ndim != 1 or values.dtype.kind not in "iuf":
             raise TypeError(f"{name} must be a list or array of numbers, not {short(values)}")

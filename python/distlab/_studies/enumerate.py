@@ -12,7 +12,7 @@ import numpy as np
 from distlab import _core
 from distlab._base import notices, units
 from distlab._base.aliases import Array
-from distlab._base.checks import check_budget, check_seed, integer, plural
+from distlab._base.checks import DEFAULT_SEED, check_budget, check_seed, integer, plural
 from distlab._diagnostics.collect import check_warnings
 from distlab._diagnostics.studies import format_warnings, keeps_warnings
 from distlab._diagnostics.unused import IdleSettings
@@ -241,7 +241,7 @@ def enumerate(
     model: str | Model,
     /,
     *,
-    seed: int | None = 1,
+    seed: int | None = DEFAULT_SEED,
     runs_max: int = RUNS_MAX,
     budget: Mapping[str, object] | None = None,
     token: _core.Token | None = None,

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import contextlib
 import enum
-import inspect
 import sys
 from collections.abc import Iterator, Mapping
 from types import ModuleType
@@ -15,6 +14,7 @@ from typing import TYPE_CHECKING, NamedTuple, TypeVar, cast
 
 from distlab._base import user_module
 from distlab._base.checks import pieces
+from distlab._base.user_signature import signature_of
 from distlab._inputs import params, recipe
 from distlab._inputs.call import find_with, is_code, resolve
 from distlab._inputs.model import Model
@@ -102,7 +102,7 @@ class Loaded(NamedTuple):
     def _find_default(self, name: str) -> object:
         if not callable(self.code):
             return getattr(self.code, "params", {}).get(name)
-        parameter = inspect.signature(self.code).parameters.get(name)
+        parameter = signature_of(self.code).parameters.get(name)
         return None if parameter is None or parameter.default is parameter.empty else parameter.default
 
 

@@ -191,7 +191,7 @@ def ignores_its_seed(seed):
 )
 def test_repetitions_of_a_fixed_seed_are_refused_with_its_line(function):
     for reps in (None, 2):
-        with pytest.raises(dl.FunctionError, match=r"all repetitions.*\n.*line \d+ of test_function.py: .*42"):
+        with pytest.raises(dl.FunctionError, match=r"fixed seed.*\n.*line \d+ of test_function.py: .*42"):
             dl.sweep(function, reps=reps)
     once = dl.sweep(function, reps=1)
     assert once["value"] == dl.run(function).value
@@ -309,7 +309,7 @@ def test_a_function_that_names_random_or_a_clock_is_no_formula():
 
 
 @pytest.mark.parametrize(
-    "options", [{}, {"seed": None}, {"crn": False}, {"executor": "threads"}, {"checkpoint": "rows.db"}], ids=str
+    "options", [{}, {"seed": None}, {"crn": False}, {"executor": "threads"}, {"checkpoint": "rows"}], ids=str
 )
 def test_a_function_is_called_once_for_each_row(seen, options, tmp_path, monkeypatch):
     def counted(random, shift=0.0, gap=dl.exponential(1), sizes=(1,)):  # noqa: B008

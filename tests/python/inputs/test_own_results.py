@@ -65,7 +65,7 @@ def test_values_of_pandas():
     assert [column.tolist() for column in stored(frame, frame)] == [[1, 2, 6], [10**9, 2 * 10**9, 3 * 10**9]]
     summary = pandas.Series({"mean": 2.0, "most": 6.0})
     assert stored(summary, summary) == [2, 6]
-    with pytest.raises(BadResult, match="has a name for each value"):
+    with pytest.raises(BadResult, match="give each value a key of its own"):
         stored({"x": summary}, {"x": summary})
 
 

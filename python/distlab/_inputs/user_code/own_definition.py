@@ -27,7 +27,16 @@ class _NamedParameter(TypedDict):
     type: str  # as in a descriptor; "phrase" holds the label of any object
 
 
-class Parameter(_NamedParameter, total=False):
+class Shape(TypedDict, total=False):
+    """What one value of a parameter looks like, if it is a list or the like; see `own_shapes`."""
+
+    takes_list: bool
+    depth: int  # 1 for a list of numbers, 2 for a matrix
+    takes_dict: bool
+    is_open: bool  # the default is empty, so the depth is a guess
+
+
+class Parameter(_NamedParameter, Shape, total=False):
     """One of the user's parameters. Most keys mean what they do in a `dlab_field`."""
 
     unit: str | None
@@ -40,7 +49,6 @@ class Parameter(_NamedParameter, total=False):
     min: float
     low: float
     high: float
-    takes_list: bool  # a list is one value, and only a list of lists is an axis
     stands_for: str  # a count, such as "nodes", whose objects this parameter has
     is_counted: bool  # whether results show that count with the objects, as in "3 × Counter"
     takes_int: bool  # the code receives every whole number as an int

@@ -173,7 +173,7 @@ def _list_doubts(
     changed = sorted(name for name in before.shared if before.parts[name] != after.parts.get(name))
     growing = [name for name in changed if name.rpartition(".")[2] not in renewed]
     if before.has_own_generator and not is_given_numbers:
-        doubts.append(f"uses a generator that was made outside it, which distlab cannot seed; {USE_PARAMETER}")
+        doubts.append(f"uses a generator from outside, which distlab cannot seed; {USE_PARAMETER}")
     elif growing:
         doubts.append(
             f"changes {', '.join(growing)}, which all its runs share, so a run can depend on those before "

@@ -7,7 +7,7 @@ import contextlib
 import random
 import sys
 import threading
-from collections.abc import Callable, Generator, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Generator, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, NamedTuple, cast
 
 import numpy as np
@@ -23,8 +23,9 @@ from distlab._inputs.user_code import own, own_first_run, own_results, own_signa
 from distlab._inputs.user_code.own_code import Code
 from distlab._inputs.user_code.own_copies import private_copies, warn_of_copies
 from distlab._inputs.user_code.own_definition import Definition, Parameter, model_name
-from distlab._inputs.user_code.own_parameters import describe_parameter, is_list_parameter, list_values
-from distlab._inputs.user_code.own_signature import NO_DEFAULT, Signature
+from distlab._inputs.user_code.own_parameters import describe_parameter
+from distlab._inputs.user_code.own_shapes import find_shape, list_alternatives, list_values, refuse_whole_axis
+from distlab._inputs.user_code.own_signature import NO_DEFAULT, Argument, Signature
 
 if TYPE_CHECKING:
     from distlab._inputs.model import Model
@@ -201,20 +202,40 @@ _UNUSED = {"random": random.Random(MODULE_OFFSET).random(), "numpy.random": np.r
 
 
 def model_of(
-    function: Callable[..., object], given: Mapping[str, Any], *, has_plan: bool = False
+    function: Callable[..., object],
+    given: Mapping[str, Any],
+    varied: Mapping[str, Any],
+    *,
+    has_plan: bool = False,
+    is_single: bool = False,
 ) -> own.OwnModel:
-    """The model of a function for one call.
+    """The model of a function for one call, with the keywords `given` and the axes `varied`.
 
     If the call `has_plan`, the model has no columns until `own_first_run.learn` gets the rows of that plan.
+    A call that `is_single` has no axes.
     """
-    given = _expand_axes(given)
-    signature = own_signature.read(function, given)
-    values = _list_given_values(signature, given)
+    values = _list_axis_values({**varied, **given}, varied.keys() - given.keys())
+    keywords = {name: value for name, value in given.items() if not isinstance(value, design.Axis)}
+    names = [*values, *keywords]
+    signature = own_signature.read(function, names)
+    whole_values = {}
+    for name, argument in signature.arguments.items():
+        keyword = name if name in names else argument.name
+        if keyword not in keywords:
+            values[name] = values.get(keyword, [])
+        elif is_single and (_takes_anything(argument) or find_shape(argument.default, argument.hint)):
+            values[name], whole_values[name] = [keywords[keyword]], keywords[keyword]
+        else:
+            values[name] = _list_keyword_values(name, keywords[keyword], argument)
+    values = {name: values[name] for name in signature.arguments}
     defaults = _find_defaults(signature, values)
     fields: list[Parameter] = [
         describe_parameter(name, defaults[name], values[name], argument.hint)
         for name, argument in signature.arguments.items()
     ]
+    for field in fields:
+        if field["type"] == "phrase" and field["name"] in whole_values:
+            field.update(find_shape(whole_values[field["name"]]))  # type: ignore[typeddict-item]
     definition = Definition(
         name=model_name(signature.title),
         title=signature.title,
@@ -226,7 +247,7 @@ def model_of(
     )
     model = own.make(Function(function, signature), defaults, definition)
     model.reference = user_module.find_reference(function)
-    for name in given:
+    for name in names:
         _check_name(model, signature, name)
     for name in signature.arguments:
         model.add_values(name, values[name])
@@ -234,27 +255,34 @@ def model_of(
     return model if has_plan else own_first_run.learn(model, own_first_run.guess_rows(model, values))
 
 
-def _expand_axes(given: Mapping[str, Any]) -> dict[str, Any]:
-    """Replace each axis that has a function by the values that it gives to parameters."""
-    expanded = {}
+def _list_axis_values(given: Mapping[str, Any], varied: Collection[str]) -> dict[str, list[Any]]:
+    """Return the values that the `varied` names and each `dl.axis` give to parameters."""
+    axes = {}
     for name, value in given.items():
-        if not isinstance(value, design.Axis) or value.fn is None:
-            expanded[name] = value
+        if not isinstance(value, design.Axis):
+            if name in varied:
+                axes[name] = value
+        elif value.fn is None:
+            axes[name] = value
         elif several := design.list_varied([value], None):
-            expanded |= several
+            axes |= several
         else:
-            expanded[name] = [value.fn(item) for item in list_values(value.values, False)]
-    return expanded
+            axes[name] = [value.fn(item) for item in list_values(name, value.values, {})]
+    return {name: list_values(name, axis, {}) for name, axis in axes.items()}
 
 
-def _list_given_values(signature: Signature, given: Mapping[str, Any]) -> dict[str, list[Any]]:
-    """Return the values that a call gives to each parameter."""
-    values: dict[str, list[Any]] = {}
-    for name, argument in signature.arguments.items():
-        keyword = name if name in given else argument.name
-        takes_list = is_list_parameter(argument.default, argument.hint)
-        values[name] = list_values(given[keyword], takes_list) if keyword in given else []
-    return values
+def _takes_anything(argument: Argument) -> bool:
+    """Whether neither the default nor the annotation of a parameter says what its values are."""
+    is_number = any(kind in (int, float) for kind in list_alternatives(argument.hint))
+    return (argument.default is NO_DEFAULT or argument.default is None) and not is_number
+
+
+def _list_keyword_values(name: str, value: object, argument: Argument) -> list[Any]:
+    """Return the values that a keyword of a sweep or a study gives to a parameter."""
+    shape = find_shape(argument.default, argument.hint)
+    if not shape and _takes_anything(argument):
+        refuse_whole_axis(name, value)
+    return list_values(name, value, shape)
 
 
 def _find_defaults(signature: Signature, values: Mapping[str, list[Any]]) -> dict[str, Any]:

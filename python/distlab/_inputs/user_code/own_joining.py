@@ -12,7 +12,8 @@ import numpy as np
 
 from distlab._inputs import params
 from distlab._inputs.user_code.own_definition import Parameter
-from distlab._inputs.user_code.own_parameters import describe_parameter, list_values, make_optional
+from distlab._inputs.user_code.own_parameters import describe_parameter, make_optional
+from distlab._inputs.user_code.own_shapes import list_values
 
 if TYPE_CHECKING:
     from distlab._inputs.user_code.own import OwnModel
@@ -54,7 +55,7 @@ def _refuse_differences(first: OwnModel, second: OwnModel) -> None:
 def extend(model: OwnModel, given: Mapping[str, Any]) -> OwnModel:
     """Return a model that can also hold these further values of its parameters."""
     values = {
-        name: list_values(given[name], entry.get("takes_list", False)) if name in given else []
+        name: list_values(name, given[name], entry) if name in given else []
         for name, entry in model.parameters.items()
     }
     wider = [widen_for(entry, values[name]) for name, entry in model.parameters.items()]

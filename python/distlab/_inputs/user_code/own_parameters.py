@@ -10,40 +10,14 @@ from typing import Any, TypeGuard
 
 import numpy as np
 
-from distlab._inputs import params, phrase
-from distlab._inputs.design import Axis
+from distlab._inputs import phrase
 from distlab._inputs.distribution import Distribution
 from distlab._inputs.user_code import own_results
 from distlab._inputs.user_code.own_definition import WHOLE_MAX, Parameter
 from distlab._inputs.user_code.own_labels import make_label
+from distlab._inputs.user_code.own_shapes import find_shape, list_alternatives
 
-CONTAINERS = (list, tuple, range, dict, np.ndarray)
 OFF = -2.0 * WHOLE_MAX  # stands for None in an optional number
-
-
-def is_one_list(value: object) -> bool:
-    """Whether a value of a parameter that takes lists is one value. A list of lists is an axis."""
-    if not isinstance(value, CONTAINERS):
-        return False
-    if isinstance(value, np.ndarray):  # a matrix is no list of its rows
-        return True
-    items = value.values() if isinstance(value, dict) else value
-    return not (len(value) and all(isinstance(item, CONTAINERS) for item in items))
-
-
-def list_values(value: Any, takes_list: bool) -> list[Any]:
-    """The values that a keyword of a call stands for; none if only an axis function knows them."""
-    if isinstance(value, Axis):
-        return [] if value.fn else list_values(value.values, False)
-    if isinstance(value, type) or not params.is_axis(value) or (takes_list and is_one_list(value)):
-        return [value]
-    return list(value.values() if isinstance(value, dict) else value)
-
-
-def is_list_parameter(default: object, hint: object = None) -> bool:
-    """Whether the default or the annotation says that one value of a parameter is a list."""
-    kinds = (typing.get_origin(kind) or kind for kind in _list_alternatives(hint))
-    return isinstance(default, CONTAINERS) or any(kind in (*CONTAINERS, Sequence) for kind in kinds)
 
 
 def is_integer(value: object) -> TypeGuard[int]:
@@ -60,11 +34,6 @@ def _is_number(value: object) -> bool:
     return is_integer(value) or (isinstance(value, (float, np.floating)) and not math.isnan(value))
 
 
-def _list_alternatives(hint: object) -> tuple[object, ...]:
-    is_union = typing.get_origin(hint) in (typing.Union, types.UnionType)
-    return typing.get_args(hint) if is_union else (hint,)
-
-
 def describe_parameter(name: str, default: Any, given: Iterable[Any], hint: object = None) -> Parameter:
     """Return the field for a parameter, from its default, the values of this call, and its annotation.
 
@@ -74,7 +43,7 @@ def describe_parameter(name: str, default: Any, given: Iterable[Any], hint: obje
     if any(_is_used_up(value) for value in values):
         raise TypeError(f"{name}: a generator would be used up by the first run; give a list")
     present = [value for value in values if value is not None]
-    hinted = _list_alternatives(hint)
+    hinted = list_alternatives(hint)
     is_optional = len(present) < len(values) or type(None) in hinted
     choices = list(typing.get_args(hint)) if typing.get_origin(hint) is typing.Literal else []
     if isinstance(default, Distribution):
@@ -92,8 +61,7 @@ def describe_parameter(name: str, default: Any, given: Iterable[Any], hint: obje
         return _add_range(field, amount, is_optional)
     elif all(map(_is_number, present)) and (present or float in hinted or int in hinted):
         return _add_range(_describe_number(name, default, present, hinted), default, is_optional)
-    takes_list = is_list_parameter(default, hint)
-    return Parameter(name=name, type="phrase", text=make_label(default), takes_list=takes_list)
+    return Parameter(name=name, type="phrase", text=make_label(default), **find_shape(default, hint))
 
 
 def _describe_number(name: str, default: object, values: list[float], hinted: Sequence[object]) -> Parameter:

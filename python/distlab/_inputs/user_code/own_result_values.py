@@ -16,6 +16,7 @@ from typing import NamedTuple, TypeGuard
 import numpy as np
 from numpy.typing import NDArray
 
+from distlab._base.arrays import LostMeaning, read_array
 from distlab._base.checks import short
 from distlab._inputs.user_code.own_result_keys import BadResult
 
@@ -74,10 +75,13 @@ def _read_one_by_one(key: str, items: Collection[object]) -> Numbers:
     return Numbers(np.array([number.value for number in read]), is_duration)
 
 
-def read_numbers(key: str, items: Collection[object]) -> Numbers:
+def read_numbers(key: str, items: Collection[object], *, are_samples: bool = False) -> Numbers:
     """Read a sequence of the result `key`."""
+    sequence = items if hasattr(items, "__getitem__") else list(items)
     try:
-        array = np.asarray(items if hasattr(items, "__getitem__") else list(items))
+        array = read_array("it", sequence, are_samples=are_samples, may_be_series=are_samples)
+    except LostMeaning as error:
+        raise BadResult(f"the result {key!r}: {error}") from None
     except ValueError:  # some items are sequences
         return _read_one_by_one(key, items)
     if array.ndim != 1:
@@ -89,22 +93,12 @@ def read_numbers(key: str, items: Collection[object]) -> Numbers:
         return Numbers(array.astype(np.float64, copy=False), False)
     if array.dtype.kind == "m" and hasattr(items, "dtype"):
         return Numbers(array / _SECOND, True)
-    return _read_one_by_one(key, items)
+    return _read_one_by_one(key, items if len(array) == len(items) else array)
 
 
 def read_samples(key: str, items: Collection[object]) -> Numbers:
     """Read a sequence of samples. Masked values of an array are left out."""
-    if type(items) is list:
-        return read_numbers(key, items)
-    labels = getattr(items, "index", None)  # a pandas Series has labels here, and a tuple a method
-    if is_sequence(labels) and isinstance(next(iter(labels), None), str):
-        raise BadResult(
-            f"the result {key!r} has a name for each value; return each under a key of its own, "
-            "or .to_numpy() if they are samples"
-        )
-    if isinstance(items, np.ndarray) and items.ndim == 1 and hasattr(items, "compressed"):
-        return read_numbers(key, items.compressed())
-    return read_numbers(key, items)
+    return read_numbers(key, items, are_samples=True)
 
 
 def split_series(value: object) -> tuple[Collection[object], Collection[object]] | None:

@@ -10,8 +10,8 @@ The results are a dict, a dataclass or a named tuple. The first run decides the 
 A result that is missing or None is not defined in that run. Samples and pairs then come from the other runs.
 A number then has no mean, because leaving runs out could bias it; return [x] or [] to average the rest.
 
-Samples cannot be negative. They are rounded to steps of 1e-9 (1 for counts and bytes), or to other steps if
-those of the first run are tiny or huge.
+Samples cannot be negative. They are rounded to steps of 1e-9 (1 for counts and whole bytes), or to other
+steps if those of the first run are tiny or huge.
 """
 
 from __future__ import annotations
@@ -151,12 +151,14 @@ def _choose_step(key: str, value: object, unit: Unit) -> float:
     samples, is_duration = values.read_samples(key, value)
     factor = 1.0 if is_duration else unit.factor
     least, most = samples.min(initial=math.inf) * factor, samples.max(initial=0) * factor
+    is_whole = unit.stored in WHOLE_UNITS and (unit.stored == "count" or not _count_rounded(samples * factor))
     if not SMALLEST_SAMPLE < most < math.inf or _is_rounding_noise(least, most):
         return step
+    step = step if is_whole else USUAL_STEP
     thousands = 3 * math.floor(math.log10(most) / 3)
     if most / step >= USUAL_STEPS[1]:
         return float(f"1e{thousands - 9}")
-    if most / step < USUAL_STEPS[0] and unit.stored not in WHOLE_UNITS:
+    if most / step < USUAL_STEPS[0] and not is_whole:
         return float(f"1e{thousands - 3}")
     return step
 

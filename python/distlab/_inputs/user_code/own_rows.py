@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import Generator, Sequence
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, cast
 
 from distlab import _core
-from distlab._base import tracebacks
+from distlab._base import libraries, tracebacks
 from distlab._base.aliases import Array, JsonObject
 from distlab._base.node_error import FunctionError, NodeError
-from distlab._inputs.user_code import own_results
+from distlab._inputs.user_code import own_results, own_samples
 
 if TYPE_CHECKING:
     from distlab._inputs.user_code.own import OwnModel
@@ -27,6 +27,8 @@ def run_rows(model: OwnModel, code: Code, rows: Array, keys: Array, **options: A
         vars(block.failure)["row"] = vars(stop)["row"]
         raise block.failure from block.failure.__cause__
     failures = [(row, block.failure_codes.get(row, kind), text) for row, kind, text in out["failures"]]
+    if block.samples:
+        own_samples.append_to_cells(out, block.samples)
     return out | {"failures": failures}
 
 
@@ -45,6 +47,12 @@ class _Block:
         self._columns = model.definition["results"]
         self._result_keys = frozenset(column["key"] for column in self._columns)
         self.failure_codes: dict[int, str] = {}  # of the rows in which the code has raised an exception
+        self.samples: own_samples.Samples = {}
+        self._sampled = [
+            (place, column["name"])
+            for place, column in enumerate(self._columns)
+            if column["type"] == "histogram" and not model.definition["has_nodes"]
+        ]
         self._row = -1
         self._point_number = -1
         self._point: object = None
@@ -64,10 +72,13 @@ class _Block:
     def end(self) -> list[Any]:
         """Finish the row and return its results."""
         assert self._steps is not None
-        results = next(self._steps)
-        if isinstance(results, list):  # those of a kept row are converted already
-            return results
-        return own_results.convert(self._columns, self._result_keys, results)
+        results: Any = next(self._steps)
+        if not isinstance(results, list):  # those of a kept row are converted already
+            results = own_results.convert(self._columns, self._result_keys, results)
+        for place, name in self._sampled:
+            if results[place].size <= own_samples.LISTED_MAX:
+                self.samples.setdefault(name, {})[self._row] = results[place]
+        return cast("list[Any]", results)
 
     def raised(self, error: Exception) -> str:
         """Keep the exception of `begin` or `end`, and return the text of the row's failure."""
@@ -89,7 +100,19 @@ def explain(title: str, error: BaseException) -> Exception:
     if isinstance(error.__cause__, StopIteration) and not tracebacks.user_frames(error.__traceback__):
         error = error.__cause__  # Python has replaced it, because `Code.row` is a generator
     frames = tracebacks.user_frames(error.__traceback__)
-    where = f"\n  {tracebacks.place(frames[-1].tb_frame.f_code, frames[-1].tb_lineno)}" if frames else ""
-    failure = FunctionError(f"{title} raised {tracebacks.summary(error)}{where}")
+    failure = FunctionError(f"{title} raised {tracebacks.summary(error)}{_name_line(error)}")
     failure.__cause__ = error.with_traceback(tracebacks.traceback_of(frames))
     return failure
+
+
+def _name_line(error: BaseException) -> str:
+    """The last line of the user's own in a traceback. SimPy raises a copy, whose cause has that line."""
+    frames = tracebacks.user_frames(error.__traceback__)
+    cause = error.__cause__
+    if cause is not None and tracebacks.summary(cause) == tracebacks.summary(error):
+        frames += tracebacks.user_frames(cause.__traceback__)
+    own = [entry for entry in frames if not libraries.in_library(entry.tb_frame.f_globals.get("__name__"))]
+    if not frames:
+        return ""
+    last = (own or frames)[-1]
+    return f"\n  {tracebacks.place(last.tb_frame.f_code, last.tb_lineno)}"

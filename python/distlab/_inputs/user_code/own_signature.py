@@ -12,6 +12,7 @@ from typing import NamedTuple
 import numpy as np
 
 from distlab._base.checks import RESERVED, short
+from distlab._base.user_signature import signature_of
 
 # A result has dimensions and columns of these names, so a parameter gets an underscore: `time_`.
 TAKEN = RESERVED | {"rep", "row", "time"}
@@ -45,7 +46,7 @@ def read(function: Callable[..., object], keywords: Collection[str] = ()) -> Sig
     title = getattr(inner, "__name__", type(inner).__name__).strip("<>")
     _refuse_coroutine(title, inner)
     try:
-        parameters = inspect.signature(function).parameters.values()
+        parameters = signature_of(function).parameters.values()
     except ValueError:
         raise TypeError(f"the parameters of {title} cannot be read; wrap it in a function") from None
     named = [parameter for parameter in parameters if parameter.kind not in _VARIADIC]

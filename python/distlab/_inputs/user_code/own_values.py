@@ -16,7 +16,8 @@ from distlab._inputs.model import Model
 from distlab._inputs.user_code import own_tables
 from distlab._inputs.user_code.own_definition import Definition, find_descriptor
 from distlab._inputs.user_code.own_labels import Label, Mark, add_label, identify, make_label
-from distlab._inputs.user_code.own_parameters import is_integer, is_one_list, list_values
+from distlab._inputs.user_code.own_parameters import is_integer
+from distlab._inputs.user_code.own_shapes import is_one_list, list_values
 from distlab._inputs.user_code.own_signature import TAKEN
 from distlab._inputs.user_code.own_transfer import Objects
 
@@ -100,10 +101,10 @@ class ModelWithValues(Model):
             prepared[name] = value
             if name not in self.parameters:
                 continue
-            if self.parameters[name].get("takes_list") and is_one_list(value):
+            if is_one_list(name, value, self.parameters[name]):
                 prepared[name] = self.label(name, value)
             elif name not in self.labelled:
-                self.add_values(name, list_values(value, False))
+                self.add_values(name, list_values(name, value, {}))
         return prepared
 
     def keywords(self, row: Array, pool: Sequence[Array]) -> dict[str, Any]:

@@ -11,7 +11,7 @@ import numpy as np
 
 from distlab._base import units
 from distlab._base.aliases import Axes
-from distlab._base.checks import boolean, one_of, real, short, warn
+from distlab._base.checks import DEFAULT_SEED, boolean, check_seed, one_of, real, short, warn
 from distlab._base.notices import Notice
 from distlab._diagnostics.studies import HasWarnings, format_warnings, keeps_warnings, pass_on
 from distlab._engine.run import run
@@ -142,7 +142,7 @@ def miss_ratios(
     policies: object = POLICIES,
     capacities: Iterable[float | str] | None = None,
     in_bytes: bool = False,
-    seed: int = 1,
+    seed: int = DEFAULT_SEED,
     **params: Any,
 ) -> MissRatios:
     """Compare eviction policies and cache sizes on your own requests, or on drawn ones.
@@ -183,6 +183,7 @@ def miss_ratios(
         defaults = model.defaults()
         derived = (name for name in ("request_count", "warmup_fraction") if plan.rows[name] != defaults[name])
         params = {name: plan.rows[name].item() for name in derived} | params
+    seed = check_seed(seed)  # all runs need the same one
     reference_run = run(MODEL, seed=seed, keep=["curve", "stream"], **{axis: 1}, **params)
     curve = reference_run.tables["curve"]
     stream = reference_run.tables["stream"]

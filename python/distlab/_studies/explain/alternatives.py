@@ -95,7 +95,7 @@ def _vary_large_share(field: Field, value: float) -> Weighted:
     if value == 1:
         yield 0.9, SWITCHED_ON
     else:
-        if field.high >= 1:
+        if field.high >= 1 and not field.is_own:  # the user's code might never end with 1
             yield 1, INSTANT
         yield from ((1 - (1 - value) * factor, DOUBLED) for factor in (0.5, 2))
 
@@ -111,7 +111,8 @@ def _is_off_at_zero(field: Field, value: float) -> bool:
 
 
 def _vary_number(field: Field, value: float) -> Weighted:
-    if field.type == "double" and field.unit is None and 0.5 < value <= field.max <= 1:
+    most = field.high if field.is_own else field.max
+    if field.type == "double" and field.unit is None and 0.5 < value <= most <= 1:
         yield from _vary_large_share(field, value)
         return
     if _is_off_at_zero(field, value):
@@ -154,6 +155,12 @@ def _vary(field: Field, value: object) -> Weighted:
         yield from _switch_on(field)
 
 
+def _is_in_range(field: Field, value: object) -> bool:
+    """The user's own numbers have no limits that could be checked, so they keep to their slider's range."""
+    is_own_number = field.is_own and field.type in ("int", "double") and isinstance(value, int | float)
+    return not is_own_number or bool(field.low <= value <= field.high)
+
+
 def _divide(value: object, default: object) -> float:
     """Return the ratio of two numbers or of the means of distributions, and otherwise NaN."""
     value, default = (given.mean if isinstance(given, Distribution) else given for given in (value, default))
@@ -167,6 +174,8 @@ def list_alternatives(default: Default) -> list[Alternative]:
     weights: dict[object, float] = {}
     factors: dict[object, float] = {}
     for value, weight in _vary(default.field, default.value):
+        if not _is_in_range(default.field, value):
+            continue
         argument = as_argument(value, default.field)
         weights.setdefault(argument, weight)
         factors.setdefault(argument, _divide(value, default.value))

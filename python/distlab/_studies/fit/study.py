@@ -11,7 +11,7 @@ import numpy as np
 
 from distlab import _core
 from distlab._base.aliases import Array
-from distlab._base.checks import integer, short
+from distlab._base.checks import DEFAULT_SEED, integer, short
 from distlab._diagnostics.studies import keeps_warnings
 from distlab._engine.sweep import fast_limited
 from distlab._inputs.whole_call import names_all_unknown
@@ -41,7 +41,7 @@ def fit(
     unit: str | None = None,
     hold_out: Sequence[int] | Array | bool | float | str = True,
     reps: int = REPS,
-    seed: int | None = 1,
+    seed: int | None = DEFAULT_SEED,
     confidence: float = 0.95,
     threads: int | None = None,
     executor: object = None,

@@ -10,7 +10,7 @@ import numpy as np
 
 from distlab._base import notices
 from distlab._base.aliases import FilePath, Quantity
-from distlab._base.checks import check_seed, integer, one_of, real, seconds
+from distlab._base.checks import DEFAULT_SEED, check_seed, integer, one_of, real, seconds
 from distlab._base.notices import Notice
 from distlab._base.reachable_code import digest_value
 from distlab._diagnostics.studies import keeps_warnings
@@ -144,7 +144,7 @@ def whatif_kafka(
     record_size: float = 1000,
     process_time: Quantity | None = None,
     reps: int = 10,
-    seed: int | None = 1,
+    seed: int | None = DEFAULT_SEED,
     confidence: float = 0.95,
     threads: int | None = None,
     progress: bool | Callable[[int, int], object] | None = None,

@@ -7,7 +7,7 @@ from collections.abc import Callable
 from typing import Any, overload
 
 from distlab import _core
-from distlab._base.checks import integer, need
+from distlab._base.checks import DEFAULT_SEED, integer, need
 from distlab._base.notices import Notice
 from distlab._diagnostics.studies import keeps_warnings, pass_on
 from distlab._engine.sweep import fast_limited
@@ -50,7 +50,7 @@ def optimise(
     goals: Goals = None,
     against: Formula | None = None,
     runs_max: int | None = None,
-    seed: int | None = 1,
+    seed: int | None = DEFAULT_SEED,
     confidence: float = 0.95,
     threads: int | None = None,
     executor: object = None,

@@ -10,7 +10,7 @@ import numpy as np
 
 from distlab import _core
 from distlab._base.aliases import FilePath
-from distlab._base.checks import integer, need, one_of
+from distlab._base.checks import DEFAULT_SEED, integer, need, one_of
 from distlab._diagnostics.studies import keeps_warnings
 from distlab._engine.sweep import fast_limited
 from distlab._inputs.whole_call import names_all_unknown
@@ -41,7 +41,7 @@ def sensitivity(
     goals: str | Sequence[str] | None = None,
     points: int | None = None,
     scale: str | None = None,
-    seed: int | None = 1,
+    seed: int | None = DEFAULT_SEED,
     confidence: float = 0.95,
     threads: int | None = None,
     executor: object = None,

@@ -14,7 +14,7 @@ import numpy as np
 from distlab import _core
 from distlab._base import codes, units
 from distlab._base.aliases import Array, Axes, Quantity
-from distlab._base.checks import naming, real, short, warn
+from distlab._base.checks import DEFAULT_SEED, naming, real, short, warn
 from distlab._base.descriptors import Field
 from distlab._base.notices import Notice
 from distlab._diagnostics.collect import refuse_idle
@@ -150,7 +150,7 @@ def solve(
     target: Quantity,
     goals: str | Sequence[str] | None = None,
     reps: int | None = None,
-    seed: int | None = 1,
+    seed: int | None = DEFAULT_SEED,
     threads: int | None = None,
     executor: object = None,
     checkpoint: str | os.PathLike[str] | None = None,

@@ -10,7 +10,7 @@ import numpy as np
 
 from distlab import _core
 from distlab._base.aliases import Array
-from distlab._base.checks import GIB, check_seed, integer, need, one_of, warn
+from distlab._base.checks import DEFAULT_SEED, GIB, check_seed, integer, need, one_of, warn
 from distlab._base.notices import Notice
 from distlab._diagnostics.studies import FAILED_RUNS, keeps_warnings, pass_on
 from distlab._engine.sweep import REPS_MOST, fast_limited, sweep
@@ -37,7 +37,7 @@ def sample(
     points: int = POINTS,
     sampler: str = "sobol",
     reps: int | None = None,
-    seed: int | None = 1,
+    seed: int | None = DEFAULT_SEED,
     crn: bool = False,
     threads: int | None = None,
     confidence: float = 0.95,
