@@ -1,5 +1,6 @@
 """Functions, nodes and policies have one contract: their `random`, `sample()`, and the check of repeats."""
 
+import functools
 import math
 import random
 import statistics
@@ -240,6 +241,23 @@ def test_a_list_that_outlives_the_runs_of_a_function_is_reported():
 
     with pytest.warns(dl.DistlabWarning, match="changes waits, which all its runs share"):
         dl.sweep(forgetful)
+
+
+def test_a_list_that_an_object_or_a_partial_keeps_between_runs_is_reported():
+    def forgetful(waits, random):
+        waits.append(random.random())
+        return np.mean(waits)
+
+    class Forgetful:
+        def __init__(self):
+            self.waits = []
+
+        def __call__(self, random):
+            return forgetful(self.waits, random)
+
+    for function in (functools.partial(forgetful, []), Forgetful(), Forgetful().__call__):
+        with pytest.warns(dl.DistlabWarning, match="changes waits, which all its runs share"):
+            dl.sweep(function, reps=2)
 
 
 @pytest.mark.parametrize("make_generator", [random.Random, np.random.default_rng, np.random.RandomState])

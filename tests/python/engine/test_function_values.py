@@ -131,6 +131,7 @@ def test_a_series_keeps_its_index():
     assert values_of(dl.sweep(europe, load=loads)) == [2, 6]
     with pytest.raises(TypeError, match="can be one value or several"):
         dl.sweep(lambda load: load["eu"], load=loads[0])
+    assert values_of(dl.sweep(lambda table: table["eu"].sum(), table=pd.DataFrame(loads))) == [8]
     assert values_of(dl.sweep(lambda load: load, load=pd.Series([2, 6]))) == [2, 6]
 
 

@@ -6,6 +6,7 @@ core asks for it. A study needs the columns before it has any rows, and starts w
 
 from __future__ import annotations
 
+import functools
 import time
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, NamedTuple, cast
@@ -16,9 +17,11 @@ from distlab._base.aliases import Array, JsonObject
 from distlab._base.checks import warn
 from distlab._base.node_error import FunctionError
 from distlab._base.reachable_code import Reach
+from distlab._base.user_signature import signature_of
 from distlab._inputs import design
 from distlab._inputs.user_code import own_left_out, own_randomness, own_results, own_rows
 from distlab._inputs.user_code.own_code import list_code
+from distlab._inputs.user_code.own_labels import Mark, identify
 
 if TYPE_CHECKING:
     from distlab._inputs.call import FirstRows
@@ -123,6 +126,7 @@ def _keep(model: OwnModel, code: Function, row: Row) -> Kept:
 
 def _observe(model: OwnModel, code: Function, point: Point, row: Row) -> Kept:
     before = None if code.found.columns else Reach(code.function)
+    bound = {} if before is None else _identify_bound(code.function)
     with code.session():
         began = time.perf_counter()
         results, run_draws = code.call(point, row.key)
@@ -138,7 +142,7 @@ def _observe(model: OwnModel, code: Function, point: Point, row: Row) -> Kept:
     is_given_numbers = bool(code.generators or run_draws.has_drawn or next_numbers)
     hints = own_randomness.read(before.functions, code.function, code.generators)
     seeded = (*hints.seeded, *_list_held_generators(model))
-    doubts = _list_doubts(code, before, hints, is_given_numbers)
+    doubts = _list_doubts(code, before, bound, hints, is_given_numbers)
     warnings = [own_left_out.make_notice(code.title, left_out)] if left_out else []
     warnings += [notices.about_own_code(code.title, f"{code.title} {doubt}") for doubt in doubts]
     digests, now = model.code(), list_code(code.reached)
@@ -164,14 +168,26 @@ def _list_held_generators(model: OwnModel) -> list[str]:
     ]
 
 
+def _identify_bound(function: object) -> dict[str, Mark]:
+    """Identify the values that a callable brings along: positional arguments of a partial, or attributes."""
+    if isinstance(function, functools.partial):
+        arguments = signature_of(function.func).bind_partial(*function.args).arguments
+        return _identify_bound(function.func) | {name: identify(value) for name, value in arguments.items()}
+    attributes = getattr(getattr(function, "__self__", function), "__dict__", {})
+    return {name: identify(value) for name, value in attributes.items() if not callable(value)}
+
+
 def _list_doubts(
-    code: Function, before: Reach, hints: own_randomness.Hints, is_given_numbers: bool
+    code: Function, before: Reach, bound: dict[str, Mark], hints: own_randomness.Hints, is_given_numbers: bool
 ) -> list[str]:
-    """Return why a seed may not repeat the runs of a function. `before` is older than its first row."""
+    """Return why a seed may not repeat a function's runs. `before` and `bound` predate its first row."""
     doubts = []
     after, renewed = Reach(code.function), own_randomness.list_renewed(before.functions)
-    changed = sorted(name for name in before.shared if before.parts[name] != after.parts.get(name))
-    growing = [name for name in changed if name.rpartition(".")[2] not in renewed]
+    shared = sorted(before.shared - {"its object"})  # `bound` has each attribute of a method's object
+    changed = [name for name in shared if before.parts[name] != after.parts.get(name)]
+    now = _identify_bound(code.function)
+    changed += [name for name, mark in bound.items() if name in before.read and now.get(name) != mark]
+    growing = [name for name in dict.fromkeys(changed) if name.rpartition(".")[2] not in renewed]
     if before.has_own_generator and not is_given_numbers:
         doubts.append(f"uses a generator from outside, which distlab cannot seed; {USE_PARAMETER}")
     elif growing:

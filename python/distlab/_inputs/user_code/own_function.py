@@ -223,7 +223,7 @@ def model_of(
         keyword = name if name in names else argument.name
         if keyword not in keywords:
             values[name] = values.get(keyword, [])
-        elif is_single and (_takes_anything(argument) or find_shape(argument.default, argument.hint)):
+        elif _is_whole(keywords[keyword], argument, is_single):
             values[name], whole_values[name] = [keywords[keyword]], keywords[keyword]
         else:
             values[name] = _list_keyword_values(name, keywords[keyword], argument)
@@ -275,6 +275,12 @@ def _takes_anything(argument: Argument) -> bool:
     """Whether neither the default nor the annotation of a parameter says what its values are."""
     is_number = any(kind in (int, float) for kind in list_alternatives(argument.hint))
     return (argument.default is NO_DEFAULT or argument.default is None) and not is_number
+
+
+def _is_whole(value: object, argument: Argument, is_single: bool) -> bool:
+    """Whether a value is no axis, whatever its shape: a single run has none, and a DataFrame is none."""
+    may_be_list = _takes_anything(argument) or bool(find_shape(argument.default, argument.hint))
+    return may_be_list and (is_single or hasattr(type(value), "columns"))
 
 
 def _list_keyword_values(name: str, value: object, argument: Argument) -> list[Any]:

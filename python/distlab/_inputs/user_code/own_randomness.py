@@ -88,7 +88,8 @@ def may_use(model: object, parameters: Collection[str]) -> bool:
 def list_renewed(functions: Sequence[types.FunctionType]) -> set[str]:
     """Return the names that the code assigns, clears or fills like a cache, instead of adding to them."""
     renewed = set()
-    for node in (node for function in functions for node in _walk(function)):
+    in_runs = (function for function in functions if function.__name__ != "__init__")
+    for node in (node for function in in_runs for node in _walk(function)):
         if isinstance(node, ast.Assign | ast.Delete):
             for target in (part for whole in node.targets for part in ast.walk(whole)):
                 renewed.add(_last_name(target))

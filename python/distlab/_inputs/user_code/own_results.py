@@ -280,7 +280,7 @@ def _count_rounded(steps: NDArray[np.float64]) -> int:
 def _check_samples(column: JsonObject, samples: NDArray[np.float64], factor: float) -> None:
     """Refuse samples that the histogram would change by more than its rounding."""
     key, step = column["key"], column["scale"]
-    least, most = float(samples.min()) * factor, float(samples.max()) * factor
+    least, most = float(np.minimum.reduce(samples)) * factor, float(np.maximum.reduce(samples)) * factor
     if not (math.isfinite(least) and math.isfinite(most)):
         raise BadResult(f"a sample of {key!r} is {most if least > -math.inf else least}; leave it out")
     if least < -min(ROUNDING, step / 2):
