@@ -79,8 +79,9 @@ def read(functions: Sequence[types.FunctionType], model: object, generators: Col
 
 def may_use(model: object, parameters: Collection[str]) -> bool:
     """Whether a function may use one of these parameters. Only its own source can rule that out."""
-    is_plain = isinstance(model, types.FunctionType) and not hasattr(model, "__wrapped__")
-    if not is_plain or function_source.syntax_tree(model.__code__) is None:
+    if not isinstance(model, types.FunctionType) or hasattr(model, "__wrapped__"):
+        return bool(parameters)
+    if function_source.syntax_tree(model.__code__) is None:
         return bool(parameters)
     return _mentions(_walk(model), parameters)
 

@@ -157,8 +157,9 @@ def _vary(field: Field, value: object) -> Weighted:
 
 def _is_in_range(field: Field, value: object) -> bool:
     """The user's own numbers have no limits that could be checked, so they keep to their slider's range."""
-    is_own_number = field.is_own and field.type in ("int", "double") and isinstance(value, int | float)
-    return not is_own_number or bool(field.low <= value <= field.high)
+    if not (field.is_own and field.type in ("int", "double") and isinstance(value, int | float)):
+        return True
+    return field.low <= value <= field.high
 
 
 def _divide(value: object, default: object) -> float:
