@@ -334,7 +334,7 @@ def _default(value: Any) -> str:
     """A default as a stub may write it."""
     if isinstance(value, str):
         return json.dumps(value)
-    if value is None or isinstance(value, (bool, int)):
+    if value is None or type(value) in (bool, int):  # the default seed is of a subclass, and no plain 1
         return repr(value)
     if isinstance(value, float) and math.isfinite(value):
         return repr(value)
