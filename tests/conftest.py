@@ -29,6 +29,8 @@ for name in ("MAKEFLAGS", "MFLAGS", "MAKELEVEL", "PYTHON"):
     os.environ.pop(name, None)
 # No test gains by threads for linear algebra, which spin in every process that imports NumPy.
 os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")
+# No test may depend on whether its rows are slow enough for processes; see the fixture `in_processes`.
+os.environ.setdefault("DISTLAB_PROCESSES", "never")
 # jsonschema, which nbformat imports, would spend two seconds on grammars for a format that notebooks lack.
 sys.modules.setdefault("rfc3987_syntax", None)
 
@@ -139,6 +141,19 @@ def rows_of_marked_tests(request):
 
     with exact_rows():
         yield
+
+
+@pytest.fixture
+def in_processes(monkeypatch):
+    """Sweeps and searches of Python code use worker processes from their first row on, if they can."""
+    monkeypatch.setenv("DISTLAB_PROCESSES", "always")
+
+
+@pytest.fixture(autouse=True)
+def _without_warm_workers():
+    yield
+    if processes := sys.modules.get("distlab._engine.processes"):
+        processes.end_idle_workers()
 
 
 @pytest.fixture

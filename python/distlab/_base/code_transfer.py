@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import builtins
 import contextlib
+import functools
 import io
 import itertools
 import marshal
@@ -19,13 +20,14 @@ from collections.abc import Callable, Iterable
 from types import ModuleType
 from typing import Any
 
-from distlab._base import global_generators, unsent_globals
+from distlab._base import global_generators, libraries, unsent_globals
 from distlab._base.reachable_code import Reach, is_global_generator
 
 MODULE_HEADER = ("__name__", "__package__", "__path__", "__file__")  # what relative imports need
+CACHE = type(functools.cache(len))  # the wrapper that `cache` and `lru_cache` make
 
 
-class CannotSend(Exception):
+class CannotSend(TypeError):
     """The value cannot be sent to another process; the text says why."""
 
 
@@ -54,6 +56,10 @@ def _make_module(header: dict[str, object]) -> ModuleType:
     module = ModuleType(str(header["__name__"]))
     vars(module).update(header, __builtins__=vars(builtins))
     return module
+
+
+def _add_cache(function: Callable[..., object], options: dict[str, Any]) -> Callable[..., object]:
+    return functools.lru_cache(**options)(function)
 
 
 def _same_module(module: ModuleType) -> ModuleType:
@@ -87,6 +93,8 @@ def _by_value(value: object, modules: Iterable[str]) -> bytes:
                 return global_generators.reduce(value)
             if isinstance(value, types.CodeType):
                 return marshal.loads, (marshal.dumps(value),)
+            if isinstance(value, CACHE) and not libraries.in_library(value.__module__):
+                return _add_cache, (value.__wrapped__, value.cache_parameters())  # it would be sent by name
             if id(value) in copies:
                 members = {name: member for name, member in vars(value).items() if name != "__builtins__"}
                 return _same_module, (copies[id(value)],), members, None, None, _fill_module

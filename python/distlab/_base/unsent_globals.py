@@ -25,7 +25,7 @@ class Unsent(NamedTuple):
 
     namespace: dict[str, object]
     name: str
-    is_needed: bool  # whether the code reads it and never assigns it
+    is_needed: bool  # whether the code uses it and never assigns it
 
     @property
     def title(self) -> str:
@@ -57,15 +57,17 @@ def find(value: object, dumps: Callable[[object], bytes]) -> list[Unsent]:
     reach = Reach(value, is_policy=False, all_options=True)
     places: dict[tuple[int, str], dict[str, object]] = {}
     assigned: set[str] = set()
+    written: set[str] = set()
     for function in reach.functions:
         source = function_source.of(function.__code__)
         places |= {(id(function.__globals__), name): function.__globals__ for name in source.globals}
+        written |= source.written
         stores = (step for step in source.steps if step.operation in ("STORE_GLOBAL", "STORE_ATTR"))
         assigned |= {step.argument for step in stores}
     for module in sorted(reach.modules & sys.modules.keys() - {"__main__"}):
         members = vars(sys.modules[module])
         places |= {(id(members), name): members for name in members if not name.startswith("__")}
-    used = (reach.read | {name.rpartition(".")[2] for name in reach.shared}) - assigned
+    used = (reach.read | written | {name.rpartition(".")[2] for name in reach.shared}) - assigned
     return [
         Unsent(namespace, name, is_needed=name in used)
         for (_, name), namespace in places.items()

@@ -8,11 +8,10 @@ import sys
 import time
 from typing import Any
 
-from distlab._base.checks import short, warn
+from distlab._base.checks import short
 
 LOOK_AFTER = 1.0
 WORTH_IT = 10.0
-ADVISE_FROM = 30.0  # seconds that remain
 REDRAW_AFTER = 0.25
 NO_OUTPUT = {"text/html": "", "text/plain": ""}
 
@@ -28,7 +27,6 @@ class Progress:
         self.wanted, self.total, self.done, self.base = wanted, 0, 0, 0
         self._bar, self._start, self._made = None, time.monotonic(), False
         self.found = 0  # rows from the checkpoint, which do not count for the speed
-        self.advice = None  # a warning for a sweep that turns out to be long
 
     def __enter__(self):
         return self
@@ -56,7 +54,7 @@ class Progress:
     def block(self):
         """The callback of the next block, or None if progress is switched off."""
         self.base = self.done
-        return None if self.wanted is False and not self.advice else self._update
+        return None if self.wanted is False else self._update
 
     def find(self, rows):
         """Count rows of the current block that are in the checkpoint; call it after ``block``."""
@@ -73,10 +71,6 @@ class Progress:
 
     def _update(self, done, _total):
         new = self.base + done
-        if self.advice:
-            self._advise(new)
-        if self.wanted is False:
-            return
         if callable(self.wanted):
             if new != self.done or new == self.total:
                 self.done = new
@@ -87,12 +81,6 @@ class Progress:
         if self._bar is not None:
             self._bar.update(new - self._bar.n)
         self.done = new
-
-    def _advise(self, done: int) -> None:
-        spent, waiting = time.monotonic() - self._start, self.total - done - 1
-        if spent >= LOOK_AFTER and spent * waiting / (done - self.found + 1) > ADVISE_FROM:
-            advice, self.advice = self.advice, None
-            warn(advice)
 
     def _consider(self, done):
         spent = time.monotonic() - self._start

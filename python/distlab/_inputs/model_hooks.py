@@ -67,9 +67,9 @@ class Hooks:
         """Return the values of a design's points as a result shows them. `columns` has the stored ones."""
         return labels
 
-    def choose_executor(self, executor: object) -> object:
-        """Return the executor for a call that names this one, or None."""
-        return executor
+    def pack_for_workers(self) -> object:
+        """Return the user's code in the form in which it is sent. Raise CannotSend if it cannot be."""
+        return None
 
     def for_worker(self) -> Model | str:
         """What a task carries, so that another process finds this model."""

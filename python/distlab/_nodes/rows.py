@@ -4,15 +4,17 @@ from __future__ import annotations
 
 import contextlib
 import contextvars
+import functools
+import pickle
 from collections.abc import Callable, Generator, Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from distlab import _core
-from distlab._base import browser, code_transfer, draws, repeatable
+from distlab._base import code_transfer, draws, repeatable
 from distlab._base.aliases import Array, JsonObject
 from distlab._base.checks import warn
 from distlab._base.notices import about_own_code
-from distlab._engine import executor
+from distlab._engine import processes
 from distlab._inputs import distribution, params, recipe
 from distlab._inputs.design import Axis
 from distlab._inputs.model import hosted
@@ -24,6 +26,7 @@ from distlab._nodes.disk import Disk
 from distlab._nodes.recorded import Declaration
 from distlab._nodes.run import ClusterRun, NodeCode, check_final_states, disk_for, run_key
 from distlab._nodes.stage import Stage
+from distlab._policies import interrupt
 
 if TYPE_CHECKING:
     from distlab._nodes.cluster import Cluster
@@ -57,8 +60,6 @@ class _Prepared(NamedTuple):
 
 class Nodes(NodeCode):
     """The code of a cluster's model. `nodes` has the classes and programs of all points."""
-
-    prefers_processes = True  # workers have a fixed hash seed, and can be ended in an endless handler
 
     def __init__(
         self, cluster: Cluster, nodes: Sequence[object], declaration: Declaration, splitter: Splitter
@@ -127,7 +128,8 @@ class Nodes(NodeCode):
         before = _watchers.set((options.get("token"), options.get("progress")))
         try:
             with program.unwrapping_errors():
-                return super().run_rows(model, rows, keys, **options)
+                work = functools.partial(super().run_rows, model, rows, keys, **options)
+                return interrupt.run(work, interrupt.look_at(options.get("token"), model.name))
         finally:
             _watchers.reset(before)
 
@@ -174,9 +176,9 @@ class Nodes(NodeCode):
             warn(about_own_code("nodes", NEW_RUN))
             return run
         if _can_send(model):
-            with executor.workers("processes", 1, written=True) as workers:
+            with processes.Workers(1) as workers:
                 task = (model, row, sweep.data.pool, key, options | {"token": None})
-                worker_run: ClusterRun = workers.submit(_repeat_in_worker, *task).result()
+                worker_run: ClusterRun = pickle.loads(workers.submit(_repeat_in_worker, *task).result())
             if worker_run.fingerprint == stored_fingerprint:
                 warn(about_own_code("nodes", SET_ORDER))
                 worker_run.cluster = run.cluster
@@ -207,7 +209,7 @@ def _decode_setting(model: OwnModel, name: str, row: Array, pool: Sequence[Array
 
 
 def _can_send(model: OwnModel) -> bool:
-    if browser.ACTIVE:
+    if not processes.may_start():
         return False
     try:
         code_transfer.pack((model.own_code, model.objects))
@@ -218,8 +220,8 @@ def _can_send(model: OwnModel) -> bool:
 
 def _repeat_in_worker(
     model: OwnModel, row: Array, pool: Sequence[Array], key: int, options: dict[str, Any]
-) -> ClusterRun:
+) -> bytes:
     assert isinstance(model.own_code, Nodes)
     run = model.own_code._repeat(model, row, pool, key, options)
     run.cluster = None  # the caller has it, and it may not be possible to pickle it
-    return run
+    return pickle.dumps(run)  # the pool's cloudpickle would overwrite the caller's classes with their copies

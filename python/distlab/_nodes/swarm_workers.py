@@ -16,13 +16,13 @@ from collections import deque
 from typing import TYPE_CHECKING, NamedTuple
 
 from distlab import _core
-from distlab._base import browser, code_transfer, repeatable
+from distlab._base import code_transfer, repeatable
 from distlab._base.reachable_code import Reach
-from distlab._engine import executor
+from distlab._engine import executor, processes
 from distlab._nodes.swarm_runs import Player
 
 if TYPE_CHECKING:
-    from concurrent.futures import Executor, Future
+    from concurrent.futures import Future
 
     from distlab._base.aliases import JsonObject
     from distlab._core import Token
@@ -82,15 +82,6 @@ def _play_in_worker(
     return None if has_effect else block
 
 
-def _may_start_processes() -> bool:
-    """False in the browser, in a worker, and where submissions are graded, whose processes are limited."""
-    if browser.ACTIVE:
-        return False
-    from distlab._engine import processes
-
-    return not processes.is_worker()
-
-
 class Workers:
     """The helpers of one search. `fetch` is for ``_core.swarm``, whose other keywords are `inputs`.
 
@@ -105,8 +96,7 @@ class Workers:
         self._memory_max, self._token = memory_max, token
         self._started = time.perf_counter()
         self._is_alone = self._count == 1  # for the rest of the search
-        self._exits = contextlib.ExitStack()
-        self._pool: Executor | None = None
+        self._pool: processes.Workers | None = None
         self._probes: list[Future[Block | None]] = []
         self._expected: Block = {}  # from the probes
         self._submitted: deque[tuple[range, Future[Block | None]]] = deque()
@@ -134,7 +124,7 @@ class Workers:
     def _advance(self, course: bytes, number: int) -> None:
         """Collect the block that begins with this run, unless the workers are not due or not ready."""
         if self._pool is None:
-            if time.perf_counter() - self._started >= SECONDS_ALONE:
+            if time.perf_counter() - self._started >= SECONDS_ALONE or processes.must_start():
                 self._start(course, number)
             return
         if not self._submitted and not any(probe.done() for probe in self._probes):
@@ -153,7 +143,7 @@ class Workers:
 
     def _start(self, course: bytes, number: int) -> None:
         """Start the workers. The search goes on while they import distlab."""
-        if not _may_start_processes():
+        if not processes.may_start():
             self._is_alone = True
             return
         seconds = time.perf_counter() - self._started
@@ -161,8 +151,7 @@ class Workers:
         parcel, digests = code_transfer.pack(self._cluster)
         code = (parcel, tuple((digests or {}).items()), self._memory_max)
         self._task = functools.partial(_play_in_worker, code, self._inputs, course)
-        # As for policies, the workers inherit PYTHONHASHSEED and are killed if they are left early.
-        self._pool = self._exits.enter_context(executor.workers("processes", self._count, policies=True))
+        self._pool = processes.Workers(self._count)
         numbers = range(number, number + PROBE_RUNS)
         self._probes = [self._pool.submit(self._task, numbers) for _ in range(self._count)]
         player = Player(self._cluster, self._memory_max, self._token)
@@ -180,6 +169,5 @@ class Workers:
     def close(self) -> None:
         """End the workers at once, without waiting for the blocks that they are playing."""
         if self._pool is not None:
+            self._pool.kill()
             self._pool = None
-            with contextlib.suppress(_core.Cancelled), self._exits:
-                raise _core.Cancelled("the search needs no more runs")

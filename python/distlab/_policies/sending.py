@@ -42,7 +42,7 @@ def _pack(classes: Classes) -> bytes:
         return pickle.dumps((code_transfer.pack(classes, modules), cells, values))
     except code_transfer.CannotSend as error:
         names = ", ".join(policy.name for policy in in_python(classes))
-        raise TypeError(f"{names} cannot run in other processes: {error}") from None
+        raise code_transfer.CannotSend(f"{names} cannot run in other processes: {error}") from None
 
 
 @contextlib.contextmanager

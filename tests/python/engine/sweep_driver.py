@@ -76,7 +76,7 @@ def inner_of(name, workers):
         with concurrent.futures.ProcessPoolExecutor(workers, context) as pool:
             yield pool
     else:
-        with _executor.workers(name, workers, own_model=True) as pool:  # tasks are functions of this file
+        with _executor.workers(name, workers) as pool:
             yield pool
 
 

@@ -1,8 +1,7 @@
-"""Progress, advice and checkpoints of sweeps that only seem long: their clock is a stand-in."""
+"""Progress and checkpoints of sweeps that only seem long: their clock is a stand-in."""
 
 import sys
 import threading
-import warnings
 from types import SimpleNamespace
 from unittest import mock
 
@@ -16,27 +15,12 @@ pytestmark = pytest.mark.desktop
 STATION = "queueing.station"
 
 
-def admit_all(in_flight):
-    return True
-
-
 def sweep_slowly(seconds, **options):
-    """Run a sweep whose first row takes these seconds and the others none. Returns its warnings."""
+    """Run a sweep whose first row takes these seconds and the others none."""
     readings = iter([0.0])
     clock = SimpleNamespace(monotonic=lambda: next(readings, seconds))
-    with mock.patch("distlab._engine.progress.time", clock), warnings.catch_warnings(record=True) as caught:
-        warnings.simplefilter("always")
+    with mock.patch("distlab._engine.progress.time", clock):
         dl.sweep(STATION, jobs=2, **{"reps": 4} | options)
-    return [str(warning.message) for warning in caught]
-
-
-@pytest.mark.parametrize(("seconds", "threads", "count"), [(31, 2, 1), (30, 2, 0), (999, 2, 1), (999, 1, 0)])
-def test_advice_to_use_more_cores_needs_no_progress_bar(tmp_path, seconds, threads, count):
-    # With a checkpoint, the first row is a task of its own, after which progress is always reported.
-    texts = sweep_slowly(
-        seconds, shed=admit_all, threads=threads, progress=False, checkpoint=tmp_path / "rows.db"
-    )
-    assert sum("runs on one core, because admit_all" in text for text in texts) == count
 
 
 @pytest.mark.parametrize(

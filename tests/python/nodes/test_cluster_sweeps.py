@@ -83,7 +83,7 @@ def cluster():
 
 @pytest.fixture(scope="module")
 def swept(cluster):
-    return cluster.sweep(interval=[0.05, 0.1], loss=[0, 0.1], reps=3, keep=True, threads=2)
+    return cluster.sweep(interval=[0.05, 0.1], loss=[0, 0.1], reps=3, keep=True, threads=2, executor="processes")
 
 
 def test_rows_are_the_single_runs_whatever_runs_them(cluster, swept):
@@ -188,7 +188,7 @@ def test_an_exception_names_its_row_and_line(cluster):
         "cluster"
     ]
     with pytest.raises(dl.NodeError, match=r"(?s)\(point 1, rep 0\): n0 \(Counter\).*ZeroDivision.*line 8"):
-        broken.sweep(interval=[0.1, 1], reps=2, threads=1)
+        broken.sweep(interval=[0.1, 1], reps=2, threads=1, executor="processes")
     masked = broken.sweep(interval=[0.1, 1], errors="mask", **HERE)
     assert [(f["point"], f["code"]) for f in masked.failures] == [(1, "NODE")] * 2
     assert masked["violated"][0] == 0 and np.isnan(masked["violated"][1]) and "failed" in masked.summary()
@@ -197,16 +197,15 @@ def test_an_exception_names_its_row_and_line(cluster):
 
 
 @pytest.mark.desktop
-def test_a_notebooks_classes_run_here_if_they_cannot_be_sent(swept):
+def test_a_notebooks_classes_run_here_if_they_cannot_be_sent(swept, in_processes):
     cluster = cell(LOCKED_SOURCE)["cluster"]
-    with pytest.warns(dl.DistlabWarning, match="on one core: the global LOCK cannot be sent"):
-        assert same(cluster.sweep(interval=[0.05, 0.1], loss=[0, 0.1], reps=3), swept)
-    with pytest.raises(TypeError, match="cannot run in other processes"):
+    assert same(cluster.sweep(interval=[0.05, 0.1], loss=[0, 0.1], reps=3), swept)
+    with pytest.raises(TypeError, match="cannot run in other processes: the global LOCK cannot be sent"):
         cluster.sweep(executor="processes")
 
 
 @pytest.mark.desktop
-def test_workers_never_run_a_module_that_has_changed_on_disk(tmp_path, monkeypatch):
+def test_workers_never_run_a_module_that_has_changed_on_disk(tmp_path, monkeypatch, in_processes):
     monkeypatch.syspath_prepend(tmp_path)
 
     def import_and_edit(name, source):
@@ -218,12 +217,14 @@ def test_workers_never_run_a_module_that_has_changed_on_disk(tmp_path, monkeypat
         return cluster
 
     cluster = import_and_edit("my_counter", SOURCE)
-    assert cluster.sweep(reps=1).fingerprints[0] == cluster.run().fingerprint
+    assert cluster.sweep(reps=1, threads=1).fingerprints[0] == cluster.run().fingerprint
+    locked = import_and_edit("my_locked_counter", LOCKED_SOURCE)
+    assert locked.sweep(reps=1, threads=1).fingerprints[0] == locked.run().fingerprint
     with pytest.raises(RuntimeError, match=r"other code for Counter\.on_merge"):
-        import_and_edit("my_locked_counter", LOCKED_SOURCE).sweep(reps=1)
+        locked.sweep(reps=1, threads=1, executor="processes")
 
 
-def test_hash_seeds_change_nothing_even_if_the_nodes_iterate_over_sets(tmp_path):
+def test_hash_seeds_change_nothing_even_if_the_nodes_iterate_over_sets(tmp_path, in_processes):
     code = SOURCE.replace("in self.peers", "in list(set(self.peers))[:2]") + (
         "result = cluster.sweep(nodes=6, reps=2, threads=1)\n"
         "result.save(__import__('os').environ['OUT'])\n"
@@ -255,7 +256,7 @@ STUCK = """
 import os
 def stick(node):
     if node.params.interval == 0.2 and os.environ.get("STICK"):
-        print(os.getpid(), flush=True)
+        os.write(1, b"stuck\\n")
         while True:
             pass
 """
@@ -264,7 +265,7 @@ STICKING = SOURCE.replace("self.seen = {}", "self.seen = {}; stick(self)") + STU
 
 @pytest.mark.skipif(sys.platform == "win32", reason="needs signals")
 @pytest.mark.parametrize("number", [2, 9], ids=["interrupt", "kill"])
-def test_a_stopped_sweep_leaves_no_worker_and_resumes(number, tmp_path):
+def test_a_stopped_sweep_leaves_no_worker_and_resumes(number, tmp_path, in_processes):
     path = tmp_path / "sweep.sqlite"
     call = "interval=[0.1, 0.2], reps=2, threads=1, progress=lambda done, _: done == 2 and print(flush=True)"
     with script(f"exec({STICKING!r}); cluster.sweep({call}, checkpoint={str(path)!r})", STICK="1") as driver:

@@ -6,9 +6,9 @@ import multiprocessing.connection
 import os
 import threading
 import warnings
-from multiprocessing import resource_tracker
 
 import pytest
+from loky.backend import resource_tracker
 
 import distlab as dl
 from distlab._nodes import swarm_runs, swarm_workers
@@ -41,7 +41,7 @@ class Pinger(dl.Node):
 
 
 @pytest.fixture
-def fetched(monkeypatch):
+def fetched(monkeypatch, in_processes):
     """Start workers at once and wait for them. Return the list of the runs that came from their blocks."""
     numbers = []
     start, fetch = swarm_workers.Workers._start, swarm_workers.Workers.fetch
@@ -57,7 +57,6 @@ def fetched(monkeypatch):
             numbers.append(number)
         return tally
 
-    monkeypatch.setattr(swarm_workers, "SECONDS_ALONE", 0)
     monkeypatch.setattr(swarm_workers, "PROBE_RUNS", 1)
     monkeypatch.setattr(swarm_workers.Workers, "_start", start_and_wait)
     monkeypatch.setattr(swarm_workers.Workers, "fetch", fetch_and_note)

@@ -12,7 +12,7 @@ import pytest
 import distlab as dl
 import probe
 from distlab import _core
-from distlab._engine import executor, progress
+from distlab._engine import executor
 from interrupts import heard
 
 GRAPH, SMALL = "services.graph", {"jobs": 200, "error_probability": 0.3, "reps": 4}
@@ -117,16 +117,13 @@ def test_ctrl_c_ends_an_endless_loop(where):
             os.kill(worker.pid, 0)
 
 
-def test_a_long_sweep_on_one_core_says_how_to_use_more(monkeypatch):
+def test_an_estimate_counts_the_cores_that_a_policy_gets(monkeypatch):
     def slow():
         threading.Event().wait(0.002)
 
     monkeypatch.setattr(_core, "cores", lambda: 4)
-    assert dl.estimate(GRAPH, retry=Bucket, executor="processes", **SMALL).cores == 4
+    for where in (None, "processes"):
+        assert dl.estimate(GRAPH, retry=Bucket, executor=where, **SMALL).cores == 4
     small = SMALL | {"jobs": 40, "error_probability": 1, "reps": 2}
-    estimate = dl.estimate(GRAPH, retry=[slow, "backoff", Bucket], **small)
+    estimate = dl.estimate(GRAPH, retry=[slow, "backoff", Bucket], executor="threads", **small)
     assert estimate.cores == 1 and estimate.seconds > 2 * 40 * 0.002 * 0.9
-    monkeypatch.setattr(progress, "LOOK_AFTER", 0)
-    monkeypatch.setattr(progress, "ADVISE_FROM", 0)
-    with pytest.warns(dl.DistlabWarning, match="one core, because slow .* executor='processes'"):
-        dl.sweep(GRAPH, retry=slow, progress=False, **small)

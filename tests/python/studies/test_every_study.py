@@ -6,15 +6,16 @@ import pickle
 import re
 import warnings
 from collections.abc import Callable
-from concurrent.futures import ProcessPoolExecutor, ThreadPoolExecutor
+from concurrent.futures import Future, ThreadPoolExecutor
 from functools import partial
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
 
 import distlab as dl
-from distlab._engine import executor
+from distlab._base import browser
 from distlab.cli import main
 
 pytest.importorskip("scipy")
@@ -137,16 +138,19 @@ def test_the_sweeps_of_a_cluster_share_their_workers_and_no_checkpoint_outlives_
 ) -> None:
     pools = []
 
-    def started(*_: object) -> ThreadPoolExecutor:
-        pools.append(ThreadPoolExecutor(1))
+    def started(*_: object, **__: object) -> SimpleNamespace:
+        pools.append(SimpleNamespace(submit=run_task, shutdown=lambda kill_workers: None))
         return pools[-1]
+
+    def run_task(_function: object, *call_and_task: Any) -> Future[Any]:
+        return browser.AtOnce().submit(*call_and_task[1:] or [bool])
 
     def search(node: type[dl.Node]) -> Any:
         cluster = dl.Cluster([node], workload="echo", duration=0.1, heal_time=0.1)
-        asked = {"cost": "latency_mean", "runs_max": 20, "checkpoint": tmp_path}
+        asked = {"cost": "latency_mean", "runs_max": 20, "checkpoint": tmp_path, "executor": "processes"}
         return dl.optimise(cluster, vary={"client_pace": (100, 200)}, **asked)
 
-    monkeypatch.setattr(executor.concurrent.futures, ProcessPoolExecutor.__name__, started)
+    monkeypatch.setattr("loky.ProcessPoolExecutor", started)
     assert search(Echo) and len(pools) == 1 < len(list(tmp_path.iterdir()))
     files = set(tmp_path.iterdir())
     search(Twice)

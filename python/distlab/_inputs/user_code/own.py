@@ -15,10 +15,9 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
 from distlab import _core
-from distlab._base import browser, code_transfer
+from distlab._base import code_transfer
 from distlab._base.aliases import Array, JsonObject, Records
 from distlab._base.checks import warn
-from distlab._base.notices import about_own_code
 from distlab._inputs.user_code import own_joining, own_transfer
 from distlab._inputs.user_code.own_code import LIBRARY, Code, list_code
 from distlab._inputs.user_code.own_definition import Definition
@@ -232,27 +231,15 @@ class OwnModel(ModelWithValues):
             )
         return code.replay(sweep, point, rep, **options)
 
-    def choose_executor(self, executor: object) -> object:
-        """Return the executor for a call that names this one, or None."""
-        code = self._need_code()
-        if executor == "threads" or (executor is None and (browser.ACTIVE or not code.prefers_processes)):
-            return executor
-        try:
-            self._pack()
-        except code_transfer.CannotSend as why:
-            if executor is not None:
-                raise TypeError(f"{self.title} cannot run in other processes: {why}") from None
-            warn(about_own_code("executor", f"the sweep runs in this process, on one core: {why}"))
-            return "threads"
-        return executor or "processes"
-
-    def _pack(self) -> None:
+    def pack_for_workers(self) -> Parcel | None:
+        """Return the user's code in the form in which it is sent. Raise CannotSend if it cannot be."""
         if self._parcel is None and self._code is not None:
             self._parcel = own_transfer.pack(self._code, self._objects, self.list_edits())
+        return self._parcel
 
     def __reduce__(self) -> tuple[object, ...]:
         with contextlib.suppress(code_transfer.CannotSend):  # results can be pickled without their code
-            self._pack()
+            self.pack_for_workers()
         return _receive, (self.definition, self.collect_digests(), self._parcel)
 
     # Joining and growing.

@@ -27,7 +27,6 @@ class Code(abc.ABC):
 
     reached: object  # whatever decides the results, apart from the parameters
     repeats = True  # False if it runs programs in real time
-    prefers_processes = False  # whether a sweep without an executor starts processes
     may_assign_globals = False  # whether a run may set up its state in globals
 
     @abc.abstractmethod

@@ -59,7 +59,7 @@ class Line:
         **options: Any,
     ) -> None:
         self.model, self.field, self.params = model, field, params
-        self.sweeps = Sweeps(model, plan.pool, **options)
+        self.sweeps = Sweeps(**options)
         self.columns = list(dict.fromkeys(columns))
         self.bounds = bounds
         self.whole = field.type == "int"

@@ -1,0 +1,192 @@
+"""Run the user's Python code in this process or in workers, whichever is faster, if a call names no executor.
+
+The first rows run here and are timed. The rest go to workers only if that saves time, and only as long as it
+makes no other difference. Workers have copies of the code and of its objects, so a worker refuses a task that
+has changed these or imported the user's code from disk. All rows that are left then run here.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import dataclasses
+import pickle
+import time
+from collections.abc import Iterator
+from concurrent.futures import BrokenExecutor, Future
+from typing import TYPE_CHECKING, Any
+
+import numpy as np
+
+from distlab._base import code_transfer, notices
+from distlab._engine import executor, processes, shared_state
+from distlab._engine.sweep import run_rectangle
+from distlab._outputs.block import Block
+
+if TYPE_CHECKING:
+    from distlab._base.aliases import JsonObject
+
+Where = tuple[int, int, int, int]
+COLD_SECONDS, WARM_SECONDS = 0.7, 0.04  # what it costs to hand rows to new workers, and to waiting ones
+TRIAL_SECONDS = 0.04  # of the rows between two decisions
+SLOW_SECONDS = 2.0  # a shorter first row may consist of imports and compilation
+BYTES_PER_SECOND = 1e8  # at which a task's code and data are sent and compared
+OVERHEAD_MAX = 0.1  # the share of a task that this may take
+
+# What warm workers would have saved in earlier calls. Many small sweeps, as in a study, are worth a start.
+_missed_seconds = 0.0
+
+
+class _Refused(Exception):
+    """The rows do not run in a worker as they do here."""
+
+
+class OptionalWorkers(processes.Workers):
+    """The executor of a call that names none. It also holds what the rounds of the call have learnt."""
+
+    def __init__(self, count: int, *, with_program: bool, code: object) -> None:
+        super().__init__(count, code=code)
+        has_cores = count > 1 or processes.must_start()
+        # Workers know a registered model only if they import the script, which then needs a guard.
+        self.is_refused = with_program or not has_cores or not processes.may_start()
+        self.has_failed_here = False  # then failures in workers are believed
+
+
+class DefaultCrew(executor.Crew):
+    """Runs a round's rows here and in workers. After a refusal, `run` returns with rows left."""
+
+    def run(self) -> list[Block]:
+        """Run rows and return their blocks."""
+        self._workers: OptionalWorkers = self.job.executor
+        if self._run_first_rows():
+            with contextlib.suppress(_Refused):
+                super().run()
+        return self.blocks
+
+    # In this process.
+
+    def _run_first_rows(self) -> bool:
+        """Run rows here until the rest are better run by workers. Return False if none are left."""
+        global _missed_seconds
+        self.cutter.least_seconds = self.cutter.most_seconds = TRIAL_SECONDS
+        if processes.must_start() and not self._workers.is_refused and self._start(np.inf):
+            return True
+        state = None  # before the latest rows, if those before them were already slow enough
+        while where := self.cutter.next():
+            if self._workers.is_refused:
+                self.cutter.least_seconds = self.cutter.most_seconds = executor.TASK_SECONDS
+            seconds = self._run_here(where)
+            rows_left = self.cutter.rows_left
+            if self._workers.is_refused or rows_left < 2:
+                continue
+            share = 1 - 1 / min(self.cutter.lanes, rows_left)
+            gain = share * seconds * self.cutter.left / self.cutter.weight(where)
+            if gain < WARM_SECONDS:
+                state = None
+            elif gain + _missed_seconds < COLD_SECONDS and not self._workers.is_warm():
+                state = None
+                _missed_seconds += share * seconds
+            elif state is None and seconds < SLOW_SECONDS:
+                state = self._digest_state()
+            elif state is not None and state != self._digest_state():
+                self._workers.is_refused = True
+            elif self._start(gain):
+                _missed_seconds = 0.0
+                return True
+        return False
+
+    def _run_here(self, where: Where) -> float:
+        """Run a rectangle of the cutter, and return its seconds."""
+        p0, p1, r0, r1 = where
+        points = self.points[p0:p1]
+        began = time.perf_counter()
+        for neighbours in np.split(points, 1 + np.flatnonzero(np.diff(points) > 1)):
+            self._keep(self._run_block((int(neighbours[0]), int(neighbours[-1]) + 1, r0, r1)))
+        seconds = time.perf_counter() - began
+        self.cutter.learn(where, seconds)
+        return seconds
+
+    def _run_block(self, where: Where) -> Block:
+        """Run rows in this process. `where` has the numbers of the job's points."""
+        job = dataclasses.replace(self.job, threads=1)  # Python holds the interpreter's lock
+        with self._warning_once():
+            block = run_rectangle(job, where, None if self.tick is None else self._report)
+        self._workers.has_failed_here |= bool(block.failures)
+        return block
+
+    def _report(self, done: int, _total: int) -> None:
+        self.tick(self.before + self.rows_done + done, None)
+
+    @contextlib.contextmanager
+    def _warning_once(self) -> Iterator[None]:
+        warnings: list[notices.Notice] = []
+        try:
+            with notices.recording(silent=True) as warnings:
+                yield
+        finally:
+            self._warn(warnings)
+
+    def _keep(self, block: Block) -> None:
+        self.unsaved.append((block, np.arange(*block.where[:2])))
+        try:
+            self._count(block)
+        finally:
+            self._save()
+
+    def _digest_state(self) -> object:
+        code = executor.list_user_code(self.job.model, self.job.policies)
+        return shared_state.digest(code, shared_state.list_constants(code))
+
+    # In workers.
+
+    def _start(self, gain: float) -> bool:
+        """Start the workers, unless the code cannot be sent, or sending it would use up the `gain` in s."""
+        self._workers.is_refused = True
+        code = executor.list_user_code(self.job.model, self.job.policies)
+        try:
+            with super()._policies() as parcel:
+                size = len(pickle.dumps((self.job.model.pack_for_workers(), parcel)))
+            overhead = size / BYTES_PER_SECOND
+            if overhead > OVERHEAD_MAX * gain:
+                return False
+            self._workers.start()
+        except (code_transfer.CannotSend, OSError, NotImplementedError):  # or the system has no semaphores
+            return False
+        self._constants = shared_state.list_constants(code)
+        self.cutter.least_seconds = max(executor.LEAST_SECONDS, overhead / OVERHEAD_MAX)
+        self.cutter.most_seconds = max(executor.TASK_SECONDS, self.cutter.least_seconds)
+        self._workers.is_refused = False
+        return True
+
+    def _task(self, where: Where) -> JsonObject:
+        return {**super()._task(where), "constants": self._constants}
+
+    def _take(self, future: Future[Any]) -> None:
+        error = future.exception()
+        if isinstance(error, BrokenExecutor):
+            raise error
+        if error is not None or "refused" in future.result():
+            self._refuse()
+        failures = future.result().get("block", {}).get("failures")
+        if failures and not self._workers.has_failed_here:
+            point, rep, *_ = failures[0]
+            p0 = self.flying[future][0]
+            self._expect_failure(int(self.points[p0 + point - self.points[p0]]), rep)
+        super()._take(future)
+
+    def _fail(self) -> None:
+        self._expect_failure(*self._find_failed_row())
+
+    def _expect_failure(self, point: int, rep: int) -> None:
+        """Repeat a row that failed in a worker. That raises its error with the user's own traceback."""
+        block = self._run_block((point, point + 1, rep, rep + 1))
+        if not block.failures:
+            self._keep(block)
+            self._refuse()
+
+    def _refuse(self) -> None:
+        """Give up the workers and their unfinished tasks."""
+        self._workers.is_refused = True
+        self._workers.kill()
+        self.flying.clear()
+        self.stop.open_tasks = 0
+        raise _Refused
