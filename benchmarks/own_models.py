@@ -51,7 +51,7 @@ def function_overhead(function: Callable[[Random], Results]) -> list[float]:
     random = Random(1)
 
     def swept(rows: int) -> None:
-        dl.sweep(function, reps=rows, progress=False)
+        dl.sweep(function, reps=rows, threads=1, progress=False)
 
     def called(rows: int) -> None:
         for _ in range(rows):

@@ -33,6 +33,7 @@ import models
 import mva
 import networks
 import nodes
+import own_code_speed
 import own_models
 import own_policies
 import page
@@ -85,6 +86,7 @@ BENCHMARKS = {
     "service_graph": service_graph.measure,
     "policies": own_policies.measure,
     "own_models": own_models.measure,
+    "own_code": own_code_speed.measure,
     "sensitivity": sensitivity.measure,
     "explain": explaining.measure,
     "rare": rare_speed.measure,

@@ -38,12 +38,14 @@ def check_intervals(sweep, column, truth):
 
 def test_the_guide_agrees_with_closed_forms(capsys):
     pytest.importorskip("simpy", reason="optional: SimPy is not installed")
+    pytest.importorskip("numba", reason="optional: Numba is not installed")
     scope = run_page("your_model.md", capsys)
     check_intervals(scope["sharding"], "blast_radius", [1 / math.comb(16, shard) for shard in (1, 2, 3)])
 
     rates = scope["rates"]
     check_intervals(scope["mine"], "latency_mean", mean_latency_of_two_servers(rates))
     check_intervals(scope["mine"], "in_time", share_in_time(rates, deadline=0.05))
+    check_intervals(scope["compiled"], "latency_mean", mean_latency_of_two_servers(rates))
     check_intervals(scope["known"], "latency_mean", mean_latency_of_two_servers(rates))
 
     assert mean_latency_of_two_servers(115.5) == pytest.approx(0.015, rel=0.001)

@@ -28,6 +28,7 @@ if TYPE_CHECKING:
 Where = tuple[int, int, int, int]
 COLD_SECONDS, WARM_SECONDS = 0.7, 0.04  # what it costs to hand rows to new workers, and to waiting ones
 TRIAL_SECONDS = 0.04  # of the rows between two decisions
+MEASURABLE_SECONDS = 0.005  # in less, the fixed cost of a block would pass for that of its rows
 SLOW_SECONDS = 2.0  # a shorter first row may consist of imports and compilation
 BYTES_PER_SECOND = 1e8  # at which a task's code and data are sent and compared
 OVERHEAD_MAX = 0.1  # the share of a task that this may take
@@ -80,7 +81,7 @@ class DefaultCrew(executor.Crew):
                 continue
             share = 1 - 1 / min(self.cutter.lanes, rows_left)
             gain = share * seconds * self.cutter.left / self.cutter.weight(where)
-            if gain < WARM_SECONDS:
+            if gain < WARM_SECONDS or seconds < MEASURABLE_SECONDS:
                 state = None
             elif gain + _missed_seconds < COLD_SECONDS and not self._workers.is_warm():
                 state = None
