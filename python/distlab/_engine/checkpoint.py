@@ -6,7 +6,8 @@ killed. A call that is refused changes nothing. In JupyterLite, writes reach the
 `working_copy`.
 
 The entry `grid SEED` names a call that has stored rows with this seed and crn=False. The entry
-`outdated CALL` says why a later call could not use the rows of that one.
+`outdated CALL` says why a later call could not use the rows of that one. The entry `files CALL` has the
+stamps of the files that its code has read (see `opened_files`), and the time at which its session began.
 """
 
 from __future__ import annotations
@@ -17,14 +18,14 @@ from collections.abc import Iterator, Sequence
 from typing import Self
 
 from distlab import _core
-from distlab._base import browser, notices
+from distlab._base import browser, notices, opened_files
 from distlab._base.aliases import Array
 from distlab._base.checks import plural, warn
 from distlab._base.held_files import hold_file
 from distlab._base.notices import CHECKPOINT
 from distlab._base.word_lists import join_words
 from distlab._engine import differences, tasks
-from distlab._engine.calls import describe_job
+from distlab._engine.calls import describe_job, runs_own_code
 from distlab._engine.checkpoint_file import FORMAT, check_path
 from distlab._engine.checkpoint_folder import CheckpointFolder
 from distlab._engine.reuse import Reuse
@@ -57,6 +58,9 @@ class Checkpoint(RowStore):
         self._packed_plan = pack_plan(plan)
         self._layout_mark, self._layout = tasks.layout_today(job.model)
         self._call = describe_job(job)
+        if runs_own_code(job):
+            collected = opened_files.collected.get()
+            job.files = {} if collected is None else collected
         self._call.plan = name_plan(self._packed_plan, self._identities)
         if isinstance(path, CheckpointFolder):
             path = path.choose_file(job.model.name, self._identities, self._call)
@@ -169,6 +173,10 @@ class Checkpoint(RowStore):
             for block, points in finished:
                 head, body = tasks.pack(block, self._layout_mark)
                 self.write_batch(self._number, block.where, self._identities[points], head, body)
+            if (files := self._job.files) is not None:
+                for block, _ in finished:
+                    opened_files.merge(files, block.files)
+                self.write_entry(f"files {self._number}", json.dumps([files, opened_files.SESSION_BEGAN]))
             if not self._plan.crn:
                 self.write_entry(f"grid {self._plan.seed}", str(self._number))
         self.total += sum(block.metrics.size for block, _ in finished)

@@ -17,6 +17,7 @@ import shutil
 import tempfile
 
 from distlab._base.locks import try_lock
+from distlab._base.opened_files import STOP_FOLDER
 
 ROW, LOCK = "row", "lock"  # the files in the folder of a sweep
 
@@ -40,7 +41,7 @@ class Stop:
         self.open_tasks = 0  # handed to the executor, and not known to have ended
 
     def __enter__(self):
-        self.name = tempfile.mkdtemp(prefix="distlab-stop-")
+        self.name = tempfile.mkdtemp(prefix=STOP_FOLDER)
         self._held = contextlib.ExitStack()
         self._file = os.open(os.path.join(self.name, ROW), os.O_WRONLY | os.O_CREAT, 0o600)
         self._held.callback(os.close, self._file)

@@ -12,6 +12,7 @@ import numpy as np
 from distlab import _core
 from distlab._base.aliases import Array
 from distlab._base.checks import integer, short
+from distlab._base.opened_files import collects_files
 from distlab._diagnostics.studies import keeps_warnings
 from distlab._engine.sweep import fast_limited
 from distlab._inputs.whole_call import names_all_unknown
@@ -31,6 +32,7 @@ SWEEP_ONLY_ARGUMENTS = ("crn", "errors", "keep", "keep_max", "precision", "reps_
 
 @names_all_unknown()
 @keeps_warnings
+@collects_files
 def fit(
     model: Any,
     data: Any,

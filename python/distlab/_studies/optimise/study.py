@@ -9,6 +9,7 @@ from typing import Any, overload
 from distlab import _core
 from distlab._base.checks import integer, need
 from distlab._base.notices import Notice
+from distlab._base.opened_files import collects_files
 from distlab._diagnostics.studies import keeps_warnings, pass_on
 from distlab._engine.sweep import fast_limited
 from distlab._inputs.whole_call import names_all_unknown
@@ -41,6 +42,7 @@ def optimise(
 ) -> ParetoFront: ...
 @names_all_unknown()
 @keeps_warnings
+@collects_files
 def optimise(
     model: object,
     /,

@@ -11,6 +11,7 @@ import numpy as np
 from distlab import _core
 from distlab._base.aliases import FilePath
 from distlab._base.checks import integer, need, one_of
+from distlab._base.opened_files import collects_files
 from distlab._diagnostics.studies import keeps_warnings
 from distlab._engine.sweep import fast_limited
 from distlab._inputs.whole_call import names_all_unknown
@@ -32,6 +33,7 @@ NOT_TAKEN = ("reps", "reps_max", "precision", "crn", "design", "errors", "keep",
 
 @names_all_unknown()
 @keeps_warnings
+@collects_files
 def sensitivity(
     model: Any,
     /,

@@ -18,6 +18,7 @@ from distlab._base.checks import naming, real, short, warn
 from distlab._base.descriptors import Field
 from distlab._base.notices import Notice
 from distlab._diagnostics.collect import refuse_idle
+from distlab._base.opened_files import collects_files
 from distlab._diagnostics.studies import HasWarnings, keeps_warnings, pass_on
 from distlab._engine.run import run
 from distlab._inputs import design, dotted, of_preset
@@ -140,6 +141,7 @@ class Solution(HasWarnings):
 
 @names_all_unknown()
 @keeps_warnings
+@collects_files
 def solve(
     model: str | Model,
     /,

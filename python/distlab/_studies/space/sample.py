@@ -12,6 +12,7 @@ from distlab import _core
 from distlab._base.aliases import Array
 from distlab._base.checks import GIB, check_seed, integer, need, one_of, warn
 from distlab._base.notices import Notice
+from distlab._base.opened_files import collects_files
 from distlab._diagnostics.studies import FAILED_RUNS, keeps_warnings, pass_on
 from distlab._engine.sweep import REPS_MOST, fast_limited, sweep
 from distlab._inputs.design import POINTS_MAX, Axis
@@ -29,6 +30,7 @@ POINTS, REPS = 256, 4
 
 @names_all_unknown()
 @keeps_warnings
+@collects_files
 def sample(
     model: Any,
     /,
