@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from distlab._base import code_transfer, notices
+from distlab._base import code_transfer, notices, opened_files
 from distlab._engine import executor, processes, shared_state
 from distlab._engine.sweep import run_rectangle
 from distlab._outputs.block import Block
@@ -109,7 +109,7 @@ class DefaultCrew(executor.Crew):
     def _run_block(self, where: Where) -> Block:
         """Run rows in this process. `where` has the numbers of the job's points."""
         job = dataclasses.replace(self.job, threads=1)  # Python holds the interpreter's lock
-        with self._warning_once():
+        with self._warning_once(), opened_files.noting(job.files):
             block = run_rectangle(job, where, None if self.tick is None else self._report)
         self._workers.has_failed_here |= bool(block.failures)
         return block

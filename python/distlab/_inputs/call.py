@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple, cast
 
 import numpy as np
 
+from distlab._base import opened_files
 from distlab._base.checks import short
 from distlab._base.descriptors import Field
 from distlab._inputs import axis_values, dotted, lengths, mechanisms, of_preset
@@ -87,7 +88,8 @@ def resolve(
         from distlab._inputs.user_code import own_first_run
 
         rows = own_first_run.list_rows(plan, first_rows or FirstRows())
-        plan.model = own_first_run.learn(cast("OwnModel", plan.model), rows)
+        with opened_files.noting(opened_files.collected.get()):
+            plan.model = own_first_run.learn(cast("OwnModel", plan.model), rows)
     return plan
 
 
@@ -177,7 +179,8 @@ def _read_first_argument(
     elif is_code(model):
         from distlab._inputs.user_code.own_function import model_of
 
-        found = model_of(model, {**varied, **given}, has_plan=has_plan)
+        with opened_files.noting(opened_files.collected.get()):  # the function may run, and fill a cache
+            found = model_of(model, {**varied, **given}, has_plan=has_plan)
     else:
         found = find(model)
     given = found.prepare(given)
