@@ -29,7 +29,7 @@ Where = tuple[int, int, int, int]
 COLD_SECONDS, WARM_SECONDS = 0.7, 0.04  # what it costs to hand rows to new workers, and to waiting ones
 TRIAL_SECONDS = 0.04  # of the rows between two decisions
 MEASURABLE_SECONDS = 0.005  # in less, the fixed cost of a block would pass for that of its rows
-SLOW_SECONDS = 2.0  # a shorter first row may consist of imports and compilation
+SLOW_SECONDS = 10.0  # a shorter first row may consist of imports and compilation
 BYTES_PER_SECOND = 1e8  # at which a task's code and data are sent and compared
 OVERHEAD_MAX = 0.1  # the share of a task that this may take
 
@@ -67,33 +67,40 @@ class DefaultCrew(executor.Crew):
 
     def _run_first_rows(self) -> bool:
         """Run rows here until the rest are better run by workers. Return False if none are left."""
-        global _missed_seconds
         self.cutter.least_seconds = self.cutter.most_seconds = TRIAL_SECONDS
+        self._state: object = None  # before the latest rows, if those before them were already slow enough
         if processes.must_start() and not self._workers.is_refused and self._start(np.inf):
             return True
-        state = None  # before the latest rows, if those before them were already slow enough
+        # A function has been called for its first row before the round.
+        if self.before and self._start_if_faster(self.job.model.time_first_row(), weight=1):
+            return True
         while where := self.cutter.next():
-            if self._workers.is_refused:
-                self.cutter.least_seconds = self.cutter.most_seconds = executor.TASK_SECONDS
-            seconds = self._run_here(where)
-            rows_left = self.cutter.rows_left
-            if self._workers.is_refused or rows_left < 2:
-                continue
-            share = 1 - 1 / min(self.cutter.lanes, rows_left)
-            gain = share * seconds * self.cutter.left / self.cutter.weight(where)
-            if gain < WARM_SECONDS or seconds < MEASURABLE_SECONDS:
-                state = None
-            elif gain + _missed_seconds < COLD_SECONDS and not self._workers.is_warm():
-                state = None
-                _missed_seconds += share * seconds
-            elif state is None and seconds < SLOW_SECONDS:
-                state = self._digest_state()
-            elif state is not None and state != self._digest_state():
-                self._workers.is_refused = True
-            elif self._start(gain):
-                _missed_seconds = 0.0
+            if self._start_if_faster(self._run_here(where), self.cutter.weight(where)):
                 return True
         return False
+
+    def _start_if_faster(self, seconds: float, weight: float) -> bool:
+        """Decide by the latest rows, which took these seconds. Return whether workers take the rest."""
+        global _missed_seconds
+        cutter, state_before, self._state = self.cutter, self._state, None
+        if self._workers.is_refused:
+            cutter.least_seconds = cutter.most_seconds = executor.TASK_SECONDS
+            return False
+        share = 1 - 1 / max(1, min(cutter.lanes, cutter.rows_left))
+        gain = share * seconds * cutter.left / weight
+        if gain < WARM_SECONDS or seconds < MEASURABLE_SECONDS:
+            return False
+        if gain + _missed_seconds < COLD_SECONDS and not self._workers.is_warm():
+            _missed_seconds += share * seconds
+            return False
+        if state_before is None and seconds < SLOW_SECONDS:
+            self._state = self._digest_state()
+            return False
+        if state_before is not None and state_before != self._digest_state():
+            self._workers.is_refused = True
+            return False
+        _missed_seconds = 0.0
+        return self._start(gain)
 
     def _run_here(self, where: Where) -> float:
         """Run a rectangle of the cutter, and return its seconds."""

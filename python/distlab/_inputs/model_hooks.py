@@ -71,6 +71,10 @@ class Hooks:
         """Return the user's code in the form in which it is sent. Raise CannotSend if it cannot be."""
         return None
 
+    def time_first_row(self) -> float:
+        """The seconds of the row that was run when the model was made, or 0."""
+        return 0.0
+
     def for_worker(self) -> Model | str:
         """What a task carries, so that another process finds this model."""
         return self.name

@@ -21,6 +21,7 @@ import pytest
 import distlab as dl
 from distlab._base import browser, code_transfer
 from distlab._engine import default_crew, executor, processes, shared_state
+from distlab._inputs.user_code.own_function import Function
 from interrupts import heard
 
 pytestmark = [pytest.mark.desktop, pytest.mark.may_warn("own_code")]
@@ -66,7 +67,7 @@ def timed(monkeypatch):
         return run_block(crew, rectangle)
 
     def note_start(crew, gain):
-        clock.starts.append(crew.rows_done)
+        clock.starts.append(crew.before + crew.rows_done)
         crew._workers.is_refused = True
 
     def count_rows_before_start(*rows, function=where, reps=20, threads=2):
@@ -76,6 +77,7 @@ def timed(monkeypatch):
         return clock.starts[0] if clock.starts else None
 
     monkeypatch.delenv(processes.CHOICE)
+    monkeypatch.setattr(Function, "time_first_row", lambda _: next(clock.rows[0]))
     monkeypatch.setattr(default_crew, "time", SimpleNamespace(perf_counter=lambda: clock.now))
     monkeypatch.setattr(default_crew, "_missed_seconds", 0.0)
     monkeypatch.setattr(default_crew.DefaultCrew, "_run_block", run_timed)
@@ -92,7 +94,7 @@ def test_the_first_rows_decide(timed):
 
 
 def test_a_first_row_that_compiles_starts_nothing(timed):
-    assert timed(itertools.chain([1.0], itertools.repeat(1e-4))) is None
+    assert timed(itertools.chain([5.0], itertools.repeat(1e-4))) is None
 
 
 def test_slow_points_after_quick_ones_are_noticed(timed):
@@ -276,6 +278,24 @@ def test_a_list_that_later_rows_fill_is_complete(in_processes, capsys, tmp_path)
     assert values(result) == values(sweep(where, n=range(6), executor="threads"))
     assert values(dl.load(tmp_path / "rows")) == values(result)
     assert last_process(result) == HERE and set(values(result, "pid")) != {HERE}
+
+
+@pytest.mark.parametrize("choice", ["never", pytest.param("always", marks=slow)])
+def test_a_checkpoint_knows_the_files_that_later_rows_read(choice, tmp_path, monkeypatch):
+    monkeypatch.setenv(processes.CHOICE, choice)
+    path = tmp_path / "price"
+
+    def cost(random, n=0):
+        return float(path.read_text()) if n == 29 else n
+
+    def read_last():
+        return values(sweep(cost, n=range(30), reps=1, checkpoint=tmp_path / "rows"))[-1]
+
+    path.write_text("1")
+    assert read_last() == 1
+    path.write_text("2")
+    with pytest.warns(dl.DistlabWarning, match="outdated.*price"):
+        assert read_last() == 2
 
 
 @slow

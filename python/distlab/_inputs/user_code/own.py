@@ -194,6 +194,10 @@ class OwnModel(ModelWithValues):
 
     # Running.
 
+    def time_first_row(self) -> float:
+        """The seconds of the row that was run when the model was made, or 0."""
+        return self._need_code().time_first_row()
+
     def for_worker(self) -> Model:
         """Return the model itself, whose pickle has the code."""
         return self

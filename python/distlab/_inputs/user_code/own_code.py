@@ -57,6 +57,10 @@ class Code(abc.ABC):
         """Return the outputs that a sweep is to keep in the form that the engine takes."""
         return keep
 
+    def time_first_row(self) -> float:
+        """The seconds of the row that was run to learn the results, or 0."""
+        return 0.0
+
     def list_changed_by_runs(self) -> frozenset[str]:
         """Return the global values that the code itself changes. Their change is no edit."""
         return frozenset()

@@ -157,6 +157,10 @@ class Function(Code):
             left_out = frozenset(results) - {column["key"] for column in self.found.columns}
         return {key: value for key, value in results.items() if key not in left_out} if left_out else results
 
+    def time_first_row(self) -> float:
+        """The seconds of the row that was run to learn the results."""
+        return self.found.seconds
+
     def list_changed_by_runs(self) -> frozenset[str]:
         """Return the global values that the function itself changes, such as a cache."""
         return self.found.changed
