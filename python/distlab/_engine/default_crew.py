@@ -19,8 +19,8 @@ import numpy as np
 
 from distlab._base import code_transfer, notices, opened_files
 from distlab._engine import executor, processes, shared_state
-from distlab._engine.sweep import run_rectangle
 from distlab._outputs.block import Block
+from distlab._outputs.job import run_rectangle
 
 if TYPE_CHECKING:
     from distlab._base.aliases import JsonObject
@@ -41,23 +41,12 @@ class _Refused(Exception):
     """The rows do not run in a worker as they do here."""
 
 
-class OptionalWorkers(processes.Workers):
-    """The executor of a call that names none. It also holds what the rounds of the call have learnt."""
-
-    def __init__(self, count: int, *, with_program: bool, code: object) -> None:
-        super().__init__(count, code=code)
-        has_cores = count > 1 or processes.must_start()
-        # Workers know a registered model only if they import the script, which then needs a guard.
-        self.is_refused = with_program or not has_cores or not processes.may_start()
-        self.has_failed_here = False  # then failures in workers are believed
-
-
 class DefaultCrew(executor.Crew):
     """Runs a round's rows here and in workers. After a refusal, `run` returns with rows left."""
 
     def run(self) -> list[Block]:
         """Run rows and return their blocks."""
-        self._workers: OptionalWorkers = self.job.executor
+        self._workers: processes.OptionalWorkers = self.job.executor
         if self._run_first_rows():
             with contextlib.suppress(_Refused):
                 super().run()

@@ -236,3 +236,14 @@ class Workers:
         pool, self._pool = self._pool, None
         if pool is not None:
             pool.kill()
+
+
+class OptionalWorkers(Workers):
+    """The executor of a call that names none. It also holds what the rounds of the call have learnt."""
+
+    def __init__(self, count: int, *, with_program: bool, code: object) -> None:
+        super().__init__(count, code=code)
+        has_cores = count > 1 or must_start()
+        # Workers know a registered model only if they import the script, which then needs a guard.
+        self.is_refused = with_program or not has_cores or not may_start()
+        self.has_failed_here = False  # then failures in workers are believed

@@ -111,7 +111,7 @@ def test_rows_that_fill_a_list_start_nothing(timed):
     assert timed(1.0, function=lambda random, n=1: seen.append(n) or random.random()) is None
 
 
-@pytest.mark.parametrize("place", [(browser, "ACTIVE"), (processes, "_is_grading")], ids=["browser", "grading"])
+@pytest.mark.parametrize("place", [(browser, "ACTIVE"), (processes, "_is_grading")])
 def test_some_places_never_start_processes(place, in_processes, monkeypatch):
     monkeypatch.setattr(*place, True)
     assert last_process(sweep(where)) == HERE
@@ -174,8 +174,8 @@ def test_what_changes_the_objects_that_code_reaches(statement, is_change, tmp_pa
 
 
 def test_a_cached_function_is_sent_with_an_empty_cache():
-    source = "import functools\n@functools.lru_cache(99)\ndef fib(n): return n if n < 2 else fib(n-1) + fib(n-2)"
-    fib = cell(source)["fib"]
+    source = "@functools.lru_cache(99)\ndef fib(n): return n if n < 2 else fib(n - 1) + fib(n - 2)"
+    fib = cell("import functools\n" + source)["fib"]
     fib(3)
     received = code_transfer.unpack(*code_transfer.pack(fib))
     assert received.cache_info() == (0, 0, 99, 0)

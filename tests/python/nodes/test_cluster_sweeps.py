@@ -83,7 +83,8 @@ def cluster():
 
 @pytest.fixture(scope="module")
 def swept(cluster):
-    return cluster.sweep(interval=[0.05, 0.1], loss=[0, 0.1], reps=3, keep=True, threads=2, executor="processes")
+    workers = {"threads": 2, "executor": "processes"}
+    return cluster.sweep(interval=[0.05, 0.1], loss=[0, 0.1], reps=3, keep=True, **workers)
 
 
 def test_rows_are_the_single_runs_whatever_runs_them(cluster, swept):
