@@ -103,7 +103,7 @@ def _run_for_call(call: bytes, function: Callable[..., T], *arguments: object) -
 class _Setup(NamedTuple):
     """What workers get when they start."""
 
-    count: int
+    size: int
     with_program: bool
     folder: str
     path: list[str]
@@ -123,11 +123,11 @@ class _Pool:
         self.call = b""
         self._lifeline = multiprocessing.Pipe(duplex=False)
         limits = [*(f"{name}_NUM_THREADS" for name in THREAD_LIMITS), "VECLIB_MAXIMUM_THREADS"]
-        environment = dict.fromkeys(limits, str(max(1, _core.cores() // setup.count)))
+        environment = dict.fromkeys(limits, str(max(1, _core.cores() // setup.size)))
         environment["PYTHONHASHSEED"] = "0"  # sets of strings have the same order in all workers
         environment["LOKY_MAX_MEMORY_LEAK_SIZE"] = "1e18"  # a large model is no leak
         self.executor = loky.ProcessPoolExecutor(
-            setup.count,
+            setup.size,
             timeout=IDLE_SECONDS,
             context=loky.backend.get_context("loky_init_main" if setup.with_program else "loky"),
             initializer=_begin_worker,

@@ -6,6 +6,7 @@ A worker's own streams would miss the cell of a notebook, and the caller's redir
 from __future__ import annotations
 
 import contextlib
+import dataclasses
 import decimal
 import functools
 import io
@@ -67,7 +68,8 @@ class _Stream(io.TextIOBase):
         return self.write(text)
 
 
-class _Text(NamedTuple):
+@dataclasses.dataclass
+class _Text:
     """Consecutive writes to one stream."""
 
     stream: str
