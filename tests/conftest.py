@@ -131,6 +131,14 @@ def _in_the_background(request):
 
 
 @pytest.fixture(autouse=True)
+def _without_a_lesson():
+    """What a lesson expects stays hidden until the next lesson starts, but not in the next test."""
+    yield
+    if notices := sys.modules.get("distlab._base.notices"):
+        notices.hide(None)
+
+
+@pytest.fixture(autouse=True)
 def rows_of_marked_tests(request):
     if request.node.get_closest_marker("exact_rows") is None:
         yield

@@ -5,7 +5,7 @@ import warnings
 import pytest
 
 import distlab as dl
-from distlab._base.checks import notices_of
+from caught_notices import notices_of
 
 RAFT = "consensus.raft"
 

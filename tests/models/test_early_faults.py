@@ -7,7 +7,7 @@ import pytest
 
 import distlab as dl
 from distlab import _core
-from distlab._base.checks import notices_of
+from caught_notices import notices_of
 from distlab._inputs.call import resolve
 
 RAFT, STORE, TIER = "consensus.raft", "replication.leader_follower_store", "caching.tier"

@@ -12,7 +12,7 @@ from draw import Setting
 
 import distlab as dl
 from distlab import _core
-from distlab._base.checks import notices_of
+from caught_notices import notices_of
 from distlab._inputs.call import resolve
 from exact_rows import exact_rows
 

@@ -19,6 +19,8 @@ ORDER = [
 ]  # fmt: skip
 DOORS = ("distlab", "distlab._stored.pickled_names", "distlab.plots")  # find modules when a user touches them
 DRAWING = ("_plots", "_pages", "_stage")
+BYTECODE = ("dis", "opcode")
+MAY_READ_BYTECODE = ("_base.function_source", "_base.reachable_code")
 THIN = 3  # the most statements of a method that calls what draws, beside its docstring and the import
 
 
@@ -163,6 +165,16 @@ def test_no_private_name_is_imported_from_another_package():
         if alias.name.startswith("_") and f"{node.module}.{alias.name}" not in FILES
     ]
     assert wrong == []
+
+
+def test_bytecode_is_read_only_for_digests():
+    """It changes with each version of Python. Read the source, or check at run time."""
+    readers = {module for module, node in nodes_of_kind(ast.ImportFrom) if node.module in BYTECODE}
+    for module, node in nodes_of_kind(ast.Import):
+        if any(alias.name in BYTECODE for alias in node.names):
+            readers.add(module)
+    readers |= {module for module, node in nodes_of_kind(ast.Attribute) if node.attr == "co_code"}
+    assert readers <= {f"distlab.{module}" for module in MAY_READ_BYTECODE}
 
 
 def test_ties_are_sorted_alike_on_every_processor():

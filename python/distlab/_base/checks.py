@@ -67,7 +67,7 @@ def warn(*statements: str | Notice, code: notices.Code = "input") -> None:
     records = [Notice(code, part) if isinstance(part, str) else part for part in statements]
     to_raise = notices.record(records)
     left = tuple(notices.summarise(to_raise))
-    if not left:
+    if all(map(notices.is_hidden, left)):
         return
     is_mixed = len({notice.code for notice in left}) > 1
     category = DistlabWarning if is_mixed else CATEGORIES.get(left[0].code, DistlabWarning)
@@ -89,12 +89,6 @@ def refuse(*idle: Notice) -> None:
     refused = [notice for notice in notices.record(idle) if not notices.is_hidden(notice)]
     if refused:
         raise ValueError(f"{notices.text(refused)}; change that, or leave the setting out")
-
-
-def notices_of(warning: Warning | str) -> tuple[Notice, ...]:
-    """The records of a warning that was caught; that of another library has only its text."""
-    own = warning.notices if isinstance(warning, DistlabWarning) else ()
-    return own or (Notice("other", str(warning)),)
 
 
 def short(value: object, width: int = 60) -> str:

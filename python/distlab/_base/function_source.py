@@ -17,6 +17,8 @@ from itertools import pairwise
 from types import CodeType
 from typing import NamedTuple
 
+from distlab._base.digest import short_hash
+
 ADDING = frozenset({"add", "append", "appendleft", "extend", "put", "setdefault", "update", "write"})
 GLOBALS = ("LOAD_GLOBAL", "LOAD_NAME")
 _FILLERS = ("PUSH_NULL", "PRECALL", "EXTENDED_ARG", "NOP", "RESUME")
@@ -69,6 +71,11 @@ def _steps(code: CodeType) -> Iterator[Step]:
 
 def _bytecode(code: CodeType) -> str:
     return repr([code.co_varnames, code.co_argcount, *(step[:2] for step in _steps(code))])
+
+
+def digest_body(code: CodeType) -> str:
+    """Return a digest of what a function does, which is the same for a lambda and for a `def`."""
+    return short_hash(repr([step[:2] for step in _steps(code)]))
 
 
 def _file_text(name: str) -> str:

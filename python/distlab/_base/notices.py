@@ -5,8 +5,7 @@ docs/reference/warnings.md explains each code and gives its remedy.
 
 from __future__ import annotations
 
-import warnings
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from contextvars import ContextVar
 from typing import Any, Literal, NamedTuple
@@ -136,10 +135,18 @@ def does_not_apply(names: Sequence[str], condition: str, source: str) -> Notice:
     return Notice("unused", sentence, tuple(names), source=source)
 
 
+_is_expected: Callable[[Notice], bool] | None = None
+
+
+def hide(is_expected: Callable[[Notice], bool] | None) -> None:
+    """From now on, store the notices that a lesson expects, but neither raise nor show them."""
+    global _is_expected
+    _is_expected = is_expected
+
+
 def is_hidden(notice: Notice) -> bool:
-    """Return whether a lesson expects this notice and hides it, by replacing `warnings.showwarning`."""
-    hides = getattr(warnings.showwarning, "hides", None)
-    return bool(hides and hides(notice))
+    """Return whether the running lesson expects this notice."""
+    return _is_expected is not None and _is_expected(notice)
 
 
 class _Call(NamedTuple):

@@ -9,9 +9,9 @@ import __future__
 
 import ast
 import copy
-import dis
 import linecache
 import re
+import symtable
 import textwrap
 from collections.abc import Collection, Iterator, Sequence
 from types import CodeType
@@ -19,7 +19,8 @@ from typing import Any, NamedTuple
 
 RUN_AS_CODE = re.compile(r"%%(time|capture)\b.*")  # cell magics whose body defines names
 LINE_MAGIC = re.compile(r"([ \t]*)(?:%time[ \t]+(.*)|(?:\w+[ \t]*=[ \t]*)?[%!?].*|[\w.]+\?\??[ \t]*)")
-LAZY = re.compile(r"^from __future__ import annotations", re.MULTILINE)
+LAZY_IMPORT = "from __future__ import annotations"
+LAZY = re.compile(f"^{LAZY_IMPORT}", re.MULTILINE)
 DEFINITIONS = (ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef)
 IMPORTS = (ast.Import, ast.ImportFrom)
 FORMS = ("place_fault", "order_events", "read_evidence", "choose_design", "find_number")
@@ -61,12 +62,6 @@ def _parse_cell(source: str, file: str) -> ast.Module:
             lines[k] = magic[1] + (magic[2] or "pass")
 
 
-def _nested_code_objects(code: CodeType) -> Iterator[CodeType]:
-    yield code
-    for constant in code.co_consts:
-        yield from _nested_code_objects(constant) if isinstance(constant, CodeType) else ()
-
-
 def _changed(node: ast.AST) -> Iterator[str]:
     """Yield the names whose objects the code may mutate, as in `x.a = 1`, `del x[k]` or `x.clear()`."""
     for part in ast.walk(node):
@@ -82,20 +77,47 @@ def _changed(node: ast.AST) -> Iterator[str]:
             yield root.id
 
 
+class _PlainScopes(ast.NodeTransformer):
+    """Rewrites code so that its symbol table tells reads from assignments, in any version of Python."""
+
+    def visit_AugAssign(self, node: ast.AugAssign) -> list[ast.AST]:
+        return [ast.Expr(node.target), self.generic_visit(node)]
+
+    def visit_Delete(self, node: ast.Delete) -> ast.AST:
+        return ast.Expr(ast.Tuple(node.targets))
+
+    def visit_ListComp(self, node: ast.ListComp | ast.SetComp | ast.DictComp) -> ast.AST:
+        """Since Python 3.12, the table lists a comprehension's variables in the scope around it."""
+        item = ast.Tuple([node.key, node.value]) if isinstance(node, ast.DictComp) else node.elt
+        return self.generic_visit(ast.GeneratorExp(item, node.generators))
+
+    visit_SetComp = visit_DictComp = visit_ListComp
+
+
+def _add_names(statement: Statement, table: symtable.SymbolTable) -> None:
+    """Add the global names of a scope, and of those within it, to a statement."""
+    is_top_level = table.get_type() == "module"
+    is_class = table.get_type() == "class"
+    read = statement.reads if is_top_level or is_class else statement.uses
+    assigned = statement.binds if is_top_level else statement.changes
+    for symbol in table.get_symbols():
+        is_global = is_top_level or symbol.is_global()
+        if symbol.is_referenced() and (is_global or is_class):  # in a class, `size = size` reads a global
+            read.add(symbol.get_name())
+        if (symbol.is_assigned() or symbol.is_imported()) and is_global:
+            assigned.add(symbol.get_name())
+    for inner in table.get_children():
+        _add_names(statement, inner)
+
+
 def _analyse_statement(node: ast.stmt, cell: int, file: str, flags: int) -> Statement:
     code = compile(ast.Module([node], []), file, "exec", flags, dont_inherit=True)
     statement = Statement(node, cell, code, set(), set(), set(), set())
-    for part in _nested_code_objects(code):
-        stored = statement.binds if part is code else set()
-        for instruction in dis.get_instructions(part):
-            if instruction.opname == "STORE_NAME":
-                stored.add(instruction.argval)
-            elif instruction.opname == "STORE_GLOBAL":
-                (statement.binds if part is code else statement.changes).add(instruction.argval)
-            elif instruction.opname == "LOAD_NAME" and instruction.argval not in stored:
-                statement.reads.add(instruction.argval)
-            elif instruction.opname == "LOAD_GLOBAL":
-                statement.uses.add(instruction.argval)
+    copied = ast.parse(ast.unparse(node))
+    source = ast.unparse(_PlainScopes().visit(copied))
+    _add_names(statement, symtable.symtable(f"{LAZY_IMPORT}\n{source}" if flags else source, file, "exec"))
+    if flags:
+        statement.binds.discard("annotations")  # which LAZY_IMPORT binds
     statement.changes.update(set(_changed(node)) & (statement.reads | statement.uses))
     if isinstance(node, ast.ImportFrom) and node.names[0].name == "*":
         statement.binds.add("*")

@@ -8,9 +8,10 @@ it is what a saved notebook keeps.
 
 from __future__ import annotations
 
-import dis
+import ast
 import inspect
 import json
+import linecache
 import re
 import uuid
 from collections.abc import Sequence
@@ -137,17 +138,18 @@ def assigned() -> str:
         frame = frame.f_back
     if frame is None:
         return ""
-    next_instruction = next(
-        (
-            instruction
-            for instruction in dis.get_instructions(frame.f_code)
-            if instruction.offset > frame.f_lasti
-        ),
-        None,
-    )
-    return (
-        str(next_instruction.argval) if next_instruction and next_instruction.opname == "STORE_NAME" else ""
-    )
+    place = inspect.getframeinfo(frame, context=0).positions
+    call_end = place and (place.end_lineno, place.end_col_offset)
+    try:
+        cell = ast.parse("".join(linecache.getlines(frame.f_code.co_filename)))
+    except SyntaxError:  # the cell has magics
+        return ""
+    for node in ast.walk(cell):
+        match node:
+            case ast.Assign([ast.Name(name), *_], ast.Call() as value):
+                if (value.end_lineno, value.end_col_offset) == call_end:
+                    return name
+    return ""
 
 
 def unnamed(name: str) -> str:

@@ -2,35 +2,11 @@
 
 from __future__ import annotations
 
-import warnings
-from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass
+from collections.abc import Mapping, Sequence
 
-from distlab._base.checks import notices_of
+from distlab._base import notices
 from distlab._base.notices import Notice
 from distlab._inputs.model import models
-
-
-@dataclass
-class _Unexpected:
-    """Replaces `warnings.showwarning` to hide expected notices.
-
-    A warnings filter cannot do this, because it sees only a warning's class and text, not its notices.
-    """
-
-    show: Callable[..., None]
-    expected: Mapping[str, Sequence[str]]  # kind of notice -> its sources, or the parameters that it names
-
-    def __call__(self, message: Warning | str, *where: object, **more: object) -> None:
-        if not all(map(self.hides, notices_of(message))):
-            self.show(message, *where, **more)
-
-    def hides(self, notice: Notice) -> bool:
-        """Return whether the lesson expects this notice. `notices.is_hidden` also calls this."""
-        expected = list(self.expected.get(notice.kind, ()))
-        if _is_predicted_drift(notice):
-            expected += self.expected.get("model", ())
-        return not {notice.source, *notice.names}.isdisjoint(expected)
 
 
 def _is_predicted_drift(notice: Notice) -> bool:
@@ -45,8 +21,15 @@ def _is_predicted_drift(notice: Notice) -> bool:
 
 
 def expect(expected: Mapping[str, Sequence[str]]) -> None:
-    """Hide warnings that carry only `expected` notices. Each call replaces the previous one."""
-    show: Callable[..., None] = warnings.showwarning
-    if isinstance(show, _Unexpected):
-        show = show.show
-    warnings.showwarning = _Unexpected(show, expected) if expected else show
+    """Hide warnings that carry only `expected` notices. Each call replaces the previous one.
+
+    `expected` maps a kind of notice to its sources, or to the parameters that it names.
+    """
+
+    def is_expected(notice: Notice) -> bool:
+        names = list(expected.get(notice.kind, ()))
+        if _is_predicted_drift(notice):
+            names += expected.get("model", ())
+        return not {notice.source, *notice.names}.isdisjoint(names)
+
+    notices.hide(is_expected if expected else None)

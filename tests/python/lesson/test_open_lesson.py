@@ -51,9 +51,8 @@ def test_sliders_hide_only_what_the_lesson_expects(expected):
     params = {"arrival_rate": 200, "service": "exponential(10ms)", "jobs": 500}
     subject = Subject("dl.queueing.station")
     request = Request(dl.queueing.station, params, None, 1, 1, None, {"view": "numbers"}, subject)
-    with warnings.catch_warnings():
-        _guarantees.expect({"model": [expected]})
-        remark = Sweeps(1).run_request(request)[1]
+    _guarantees.expect({"model": [expected]})
+    remark = Sweeps(1).run_request(request)[1]
     assert ("steady state" in remark) == (expected == "caching.tier")
 
 

@@ -160,10 +160,9 @@ def test_the_plots_of_a_sample_and_a_comparison_mark_their_points(grid):
 
 
 def test_what_a_lesson_expects_is_stored_but_not_shown(grid):
-    with warnings.catch_warnings():
-        _guarantees.expect({"model": [STATION]})
-        picture = grid.plot(y="latency")
-        shown = f"{grid.summary()} {list(grid.frame())} {picture.figure.get_supxlabel()}"
+    _guarantees.expect({"model": [STATION]})
+    picture = grid.plot(y="latency")
+    shown = f"{grid.summary()} {list(grid.frame())} {picture.figure.get_supxlabel()}"
     assert not find_marks(picture)
     assert "overload" not in shown
     assert grid.warnings[0].sentence not in shown

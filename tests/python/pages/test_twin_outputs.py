@@ -25,11 +25,13 @@ def test_a_terminal_gets_only_the_visible_words():
         assert twin.words(html) == words
 
 
-def test_the_variable_of_a_notebook_is_found(monkeypatch):
+def test_the_variable_of_a_notebook_is_found(monkeypatch, tmp_path):
     variables = {"_": twin, "twin": twin}
     monkeypatch.setattr(twin.front_end, "shell", lambda: SimpleNamespace(user_ns=variables))
-    exec("game = twin.assigned(); games = [twin.assigned()]", variables)  # noqa: S102
-    assert (variables["game"], variables["games"]) == ("game", [""])
+    cell = tmp_path / "cell.py"
+    cell.write_text("game = twin.assigned(); games = [twin.assigned()]\nlong = (twin\n.assigned(\n))")
+    exec(compile(cell.read_text(), cell, "exec"), variables)  # noqa: S102
+    assert (variables["game"], variables["games"], variables["long"]) == ("game", [""], "long")
     assert (twin.name_of(twin), twin.name_of([""])) == ("twin", "")
 
 

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import dis
 import inspect
 from collections import defaultdict
 from collections.abc import Callable
 from typing import Any, NamedTuple
 
+from distlab._base import function_source
 from distlab._base.stand_in import beside_code
 from distlab._engine.run import run as simulate
 from distlab._outputs.span_names import choices
@@ -37,13 +37,13 @@ def calls(**params: Any) -> list[list[Attempt]]:
 
 
 @beside_code
-def _steps(function: Callable[..., object]) -> list[tuple[str, object]]:
-    return [(step.opname, step.argval) for step in dis.get_instructions(function)]
+def _digest(function: Callable[..., object]) -> str:
+    return function_source.digest_body(function.__code__)
 
 
 def unanswered(policy: object, method: str, starter: Callable[..., object]) -> Finding | None:
     """Return a finding without a verdict if the policy's `method` is still the task's `starter` code."""
     function = getattr(policy, method, policy)
-    if inspect.isfunction(function) and _steps(function) == _steps(starter):
+    if inspect.isfunction(function) and _digest(function) == _digest(starter):
         return Finding(note=f"`{method}` still has the rule that we gave you. Change it, and run the cell.")
     return None
