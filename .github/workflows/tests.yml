@@ -32,7 +32,7 @@ jobs:
         with:
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      # For Emscripten, geckodriver and actionlint.
+      # For Emscripten, other Pythons, geckodriver and actionlint.
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none

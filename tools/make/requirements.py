@@ -1,7 +1,7 @@
 """Prints the packages that distlab needs to be built and to run with an extra, for `pip install -r`.
 
-Usage: tools/make/requirements.py EXTRA. The name `pages` stands for the extra `notebooks` without JupyterLab
-and netCDF.
+Usage: tools/make/requirements.py [EXTRA]. The name `pages` stands for the extra `notebooks` without
+JupyterLab and netCDF.
 """
 
 import re
@@ -25,5 +25,6 @@ def of_extra(extra: str) -> list[str]:
 
 if __name__ == "__main__":
     lines = [*PROJECT["build-system"]["requires"], *PROJECT["project"]["dependencies"]]
-    lines += of_extra(sys.argv[1])
+    for extra in sys.argv[1:]:
+        lines += of_extra(extra)
     print("\n".join(dict.fromkeys(lines)))

@@ -28,3 +28,12 @@ build/geckodriver/$(GECKODRIVER):
 	if command -v micromamba >/dev/null; then $(FROM_CONDA_FORGE); \
 	else cargo install -q --locked --debug --root $(@D) geckodriver@$(GECKODRIVER); fi
 	touch $@
+
+# Another Python with the libraries of distlab, for tests/package/test_other_pythons.py: `make build/python3.14/ready`.
+build/python%/ready: pyproject.toml tests/constraints.txt
+	rm -rf $(@D)
+	micromamba create -qy -p $(abspath $(@D)) --override-channels -c conda-forge --no-pyc python=$* pip
+	$(@D)/bin/python tools/make/requirements.py > $(@D)/requirements.txt
+	$(@D)/bin/python -m pip install -q --disable-pip-version-check --root-user-action ignore --no-compile $(PINNED) \
+	    -r $(@D)/requirements.txt pytest pytest-timeout simpy
+	touch $@

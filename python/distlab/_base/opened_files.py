@@ -31,7 +31,7 @@ Arguments = ParamSpec("Arguments")
 Result = TypeVar("Result")
 
 SESSION_BEGAN = time.time()  # the first call of a model imports this module
-HASHED_BYTES_MAX = 1 << 24  # each task hashes its files, which must take a small part of its half second
+HASHED_BYTES_MAX = 1 << 24  # each block of rows hashes its files anew
 MISSING = "missing"
 UNSTEADY = "changed while rows ran"  # the stamp of no file
 BY_TIME = "size and time "  # begins the stamp of a file whose contents are not read
@@ -114,7 +114,8 @@ def _make_stamp(path: str, may_read: bool) -> str:
 class _Notes:
     """The files that a block of code has opened so far, by their absolute paths."""
 
-    def __init__(self) -> None:
+    def __init__(self, stamps: Stamps) -> None:
+        self.stamps = stamps  # to which the files are added in the end
         self._began = time.time()
         self._folder = os.getcwd()
         # The code may start threads. But if it runs beside the main thread, that one does other work.
@@ -197,11 +198,11 @@ def _add_hook() -> None:
 @contextlib.contextmanager
 def noting(stamps: Stamps | None) -> Iterator[None]:
     """Add the files that a block reads to `stamps`. With None, do nothing."""
-    if stamps is None:
+    if stamps is None or any(notes.stamps is stamps for notes in _active.copy()):
         yield
         return
     _add_hook()
-    notes = _Notes()
+    notes = _Notes(stamps)
     _active.append(notes)
     try:
         yield

@@ -17,7 +17,6 @@ from typing import Any
 
 import numpy as np
 
-from distlab._base import opened_files
 from distlab._base.checks import short
 from distlab._base.descriptors import Field
 from distlab._inputs import axis_values, dotted, lengths, mechanisms, of_preset
@@ -159,8 +158,7 @@ def _read_first_argument(
         from distlab._base import user_module
         from distlab._inputs.user_code.own_function import model_of
 
-        with opened_files.noting(opened_files.collected.get()):  # the function may run, and fill a cache
-            found = model_of(model, {**varied, **given})
+        found = model_of(model, {**varied, **given})
         found.reference = user_module.find_reference(model)
     else:
         found = find(model)

@@ -1,6 +1,7 @@
-"""A checkpoint notices edits that affect only some points: in modules, libraries and files."""
+"""A checkpoint notices edits that affect only some points: in modules, libraries and the environment."""
 
 import ctypes
+import os
 import sys
 import types
 
@@ -67,19 +68,17 @@ def test_rows_run_again_after_an_edit_of_a_module_that_is_passed_on(settings, tm
         assert dl.sweep("queueing.station", shed=admit, checkpoint=tmp_path / "runs", **STATION).reused == 0
 
 
-def test_an_edit_of_a_file_that_leaves_the_last_point_alone_is_noticed(tmp_path):
-    limit = tmp_path / "limit"
-
+def test_an_unseen_edit_that_leaves_the_last_point_alone_is_noticed(tmp_path, monkeypatch):
     class Shedding:
         def __init__(self):
-            self.most = int(limit.read_text())
+            self.most = int(os.getenv("LIMIT"))
 
         def admit(self, waiting):
             return waiting < self.most
 
-    limit.write_text("2")
+    monkeypatch.setenv("LIMIT", "2")
     dl.sweep("queueing.station", shed=Shedding, checkpoint=tmp_path / "runs", **STATION)
-    limit.write_text("9")
+    monkeypatch.setenv("LIMIT", "9")
     with pytest.warns(dl.DistlabWarning, match="a repeated row has another result"):
         again = dl.sweep("queueing.station", shed=Shedding, checkpoint=tmp_path / "runs", **STATION)
     assert again.reused == 0

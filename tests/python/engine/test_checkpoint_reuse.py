@@ -108,6 +108,12 @@ def test_a_correction_of_the_model_outdates_its_rows(path, monkeypatch):
         dl.load(path, call=4)
 
 
+@pytest.fixture
+def unseen_files(monkeypatch):
+    """Only repeated rows show a change of a file, as if a library in C had opened it."""
+    monkeypatch.setattr(opened_files, "_EVENTS", ())
+
+
 class Waiting:
     def __init__(self, path=""):
         self.wait = float(Path(path).read_text())
@@ -132,13 +138,17 @@ def sweep_nodes(file, **more):
     return cluster.sweep(client_pace=[100, 200], executor="threads", **more)
 
 
+@pytest.mark.parametrize("is_seen", [True, False])
 @pytest.mark.parametrize("sweep", [sweep_policy, sweep_nodes])
-def test_generations_of_rows_under_one_identity_are_never_mixed(sweep, path, tmp_path):
+def test_generations_of_rows_under_one_identity_are_never_mixed(sweep, is_seen, path, tmp_path, request):
+    if not is_seen:
+        request.getfixturevalue("unseen_files")
+    reason = ".*input, which the code reads, has changed" if is_seen else "a repeated row"
     file = tmp_path / "input"
     for text, reps, reused, outdated in (("1", 2, 0, 0), ("2", 3, 0, 4), ("2", 3, 6, 0), ("1", 4, 4, 2)):
         file.write_text(text)
         if outdated:
-            with pytest.warns(dl.DistlabWarning, match=f"{outdated} outdated rows, because a repeated row"):
+            with pytest.warns(dl.DistlabWarning, match=f"{outdated} outdated rows, because {reason}"):
                 result = sweep(file, reps=reps, checkpoint=path)
         else:
             result = sweep(file, reps=reps, checkpoint=path)
@@ -146,6 +156,7 @@ def test_generations_of_rows_under_one_identity_are_never_mixed(sweep, path, tmp
         assert digest(result) == digest(sweep(file, reps=reps)) == digest(dl.load(path))
 
 
+@pytest.mark.usefixtures("unseen_files")
 def test_a_difference_is_remembered_although_the_next_sample_would_miss_it(path, tmp_path):
     file = tmp_path / "input"
     file.write_text("1")

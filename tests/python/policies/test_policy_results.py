@@ -187,18 +187,18 @@ def test_a_killed_sweep_continues_only_with_the_same_class(tmp_path):
 
 
 class Tuned:
-    def __init__(self, path=""):
-        self.wait = float(Path(path).read_text())
+    def __init__(self):
+        self.wait = float(os.getenv("WAIT"))
 
     def retry(self, attempt):
         return self.wait if attempt < 2 else None
 
 
-def test_a_checkpoint_notices_a_change_that_no_digest_covers(tmp_path):
-    call = {"retry": dl.policy(Tuned, path=str(tmp_path / "wait")), "checkpoint": tmp_path / "rows.sqlite"}
-    (tmp_path / "wait").write_text("0.1")
+def test_a_checkpoint_notices_a_change_that_no_digest_covers(tmp_path, monkeypatch):
+    call = {"retry": Tuned, "checkpoint": tmp_path / "rows.sqlite"}
+    monkeypatch.setenv("WAIT", "0.1")
     sweep(call)
-    (tmp_path / "wait").write_text("0.2")
+    monkeypatch.setenv("WAIT", "0.2")
     with pytest.warns(dl.DistlabWarning, match="outdated rows, because a repeated row has another"):
         sweep(call, reps=5)
 

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 import numpy as np
 
-from distlab._base import draws, user_output
+from distlab._base import draws, opened_files, user_output
 from distlab._base.aliases import Array
 from distlab._base.checks import warn
 from distlab._base.notices import about_own_code
@@ -80,6 +80,7 @@ class Function(Code):
     def session(self) -> Iterator[None]:
         """Leave the global generators as they were, and keep prints out of a command's result."""
         with _global_generators, draws.of_run(), contextlib.ExitStack() as stack:
+            stack.enter_context(opened_files.noting(opened_files.collected.get()))  # also in the first row
             if self._prints_to_stderr:
                 stack.enter_context(contextlib.redirect_stdout(sys.stderr))
             of_python, of_numpy = random.getstate(), np.random.get_state()
