@@ -9,6 +9,7 @@ import pytest
 
 import distlab as dl
 from distlab import cli
+from distlab._base import opened_files
 from distlab._engine import evidence, executor, row_store
 from distlab._inputs import identity
 from sweep_driver import digest
