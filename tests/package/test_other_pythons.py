@@ -56,7 +56,7 @@ def test_nodes_functions_and_policies(version: str, tmp_path: Path) -> None:
     (tmp_path / "distlab").symlink_to(Path(dl.__file__).parent)
     options = ["-q", "--tb=short", "-p", "no:cacheprovider", f"--basetemp={tmp_path / 'tests'}"]
     done = subprocess.run(
-        [ROOT / folder / "bin/python", "-m", "pytest", *options, "-k", "not pandas_opens", *TESTS],
+        [ROOT / folder / "bin/python", "-m", "pytest", *options, *TESTS],
         cwd=ROOT / "tests",
         env=os.environ | {"PYTHONPATH": str(tmp_path)},
         capture_output=True,
