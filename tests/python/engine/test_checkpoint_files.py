@@ -64,7 +64,8 @@ def stamps_of(action):
     return stamps
 
 
-@pytest.mark.parametrize("executor", [None, pytest.param("processes", marks=pytest.mark.tier(5))])
+@pytest.mark.tier(5)
+@pytest.mark.parametrize("executor", [None, "processes"])
 def test_an_edit_of_one_price_outdates_the_rows_until_it_is_undone(executor):
     sweep(read_text, executor=executor)
     write_prices(9)
@@ -74,6 +75,7 @@ def test_an_edit_of_one_price_outdates_the_rows_until_it_is_undone(executor):
     assert undone.reused == SITES and undone["cost"][UNSAMPLED] == pytest.approx(1, abs=0.01)
 
 
+@pytest.mark.tier(5)
 def test_a_copy_of_the_project_has_its_own_files(tmp_path, monkeypatch):
     sweep(read_text)
     monkeypatch.chdir(shutil.copytree(".", tmp_path / "copy", copy_function=shutil.copy))
@@ -82,12 +84,14 @@ def test_a_copy_of_the_project_has_its_own_files(tmp_path, monkeypatch):
     assert_runs_again(read_text)
 
 
+@pytest.mark.tier(5)
 def test_a_file_that_only_the_first_row_reads_into_a_cache():
     sweep(functools.cache(read_text))
     write_prices(9)
     assert_runs_again(functools.cache(read_text))
 
 
+@pytest.mark.tier(5)
 def test_a_file_that_a_cache_held_before_the_call():
     cached = functools.cache(read_text)
     cached()
@@ -97,6 +101,7 @@ def test_a_file_that_a_cache_held_before_the_call():
     assert_runs_again(cached, "may have changed")
 
 
+@pytest.mark.tier(5)
 def test_such_a_file_is_trusted_if_it_is_older_than_the_session(monkeypatch):
     monkeypatch.setattr(opened_files, "SESSION_BEGAN", os.path.getctime("prices.txt") + 1)
     cached = functools.cache(read_text)
@@ -106,6 +111,7 @@ def test_such_a_file_is_trusted_if_it_is_older_than_the_session(monkeypatch):
     assert sweep(cached).reused == SITES
 
 
+@pytest.mark.tier(5)
 def test_rows_of_a_release_that_noted_no_files_run_again():
     sweep(read_text)
     with contextlib.closing(sqlite3.connect("runs.sqlite")) as db, db:
@@ -114,6 +120,7 @@ def test_rows_of_a_release_that_noted_no_files_run_again():
     assert_runs_again(read_text, "may have changed")
 
 
+@pytest.mark.tier(5)
 def test_a_new_point_with_a_new_file_leaves_the_others_alone():
     def length(random, name=""):
         return {"length": len(Path(name).read_text()) + random.random()}
@@ -140,6 +147,7 @@ def test_all_sweeps_of_a_study_know_the_file_behind_a_cache():
         assert dl.solve(wait, **call).value == 23
 
 
+@pytest.mark.tier(5)
 def test_a_missing_file_counts():
     def read():
         with contextlib.suppress(FileNotFoundError):
