@@ -6,8 +6,8 @@ import warnings
 import pytest
 
 import distlab as dl
-from distlab import _core
 from caught_notices import notices_of
+from distlab import _core
 from distlab._inputs.call import resolve
 
 RAFT, STORE, TIER = "consensus.raft", "replication.leader_follower_store", "caching.tier"

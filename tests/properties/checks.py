@@ -11,8 +11,8 @@ from itertools import pairwise
 from draw import Setting
 
 import distlab as dl
-from distlab import _core
 from caught_notices import notices_of
+from distlab import _core
 from distlab._inputs.call import resolve
 from exact_rows import exact_rows
 

@@ -17,8 +17,8 @@ from distlab._base.aliases import Array, Axes, Quantity
 from distlab._base.checks import naming, real, short, warn
 from distlab._base.descriptors import Field
 from distlab._base.notices import Notice
-from distlab._diagnostics.collect import refuse_idle
 from distlab._base.opened_files import collects_files
+from distlab._diagnostics.collect import refuse_idle
 from distlab._diagnostics.studies import HasWarnings, keeps_warnings, pass_on
 from distlab._engine.run import run
 from distlab._inputs import design, dotted, of_preset
