@@ -77,7 +77,9 @@ def _end_with_caller(lifeline: Connection) -> None:
 def list_imported_user_modules() -> list[str]:
     """Return the user's modules that this worker has read from disk, where they may differ from memory."""
     names = [name for name in sys.modules.keys() - _modules_at_start if not name.startswith("distlab.")]
-    files = [name for name in names if getattr(sys.modules[name], "__file__", None)]
+    specs = {name: getattr(sys.modules[name], "__spec__", None) for name in names}
+    # Parts of SciPy are also listed under a second name, which no distribution owns.
+    files = [name for name, spec in specs.items() if spec and spec.name == name and spec.has_location]
     return [name for name in files if not libraries.in_library(name)]
 
 

@@ -246,6 +246,15 @@ def test_warm_workers_have_no_stale_code(in_processes, tmp_path, monkeypatch):
 
 
 @slow
+def test_the_modules_of_a_library_are_not_taken_for_the_users(in_processes):
+    def imports(random):
+        importlib.import_module("scipy.sparse")
+        return where(random)
+
+    assert last_process(sweep(imports)) != HERE
+
+
+@slow
 def test_workers_have_the_folder_and_the_environment_of_the_call(in_processes, tmp_path, monkeypatch):
     def reads(random):
         threads = int(os.environ["OPENBLAS_NUM_THREADS"])
