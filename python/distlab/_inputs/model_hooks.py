@@ -67,9 +67,13 @@ class Hooks:
         """Return the values of a design's points as a result shows them. `columns` has the stored ones."""
         return labels
 
-    def choose_executor(self, executor: object) -> object:
-        """Return the executor for a call that names this one, or None."""
-        return executor
+    def pack_for_workers(self) -> object:
+        """Return the user's code in the form in which it is sent. Raise CannotSend if it cannot be."""
+        return None
+
+    def time_first_row(self) -> float:
+        """The seconds of the row that was run when the model was made, or 0."""
+        return 0.0
 
     def for_worker(self) -> Model | str:
         """What a task carries, so that another process finds this model."""

@@ -27,7 +27,6 @@ class Code(abc.ABC):
 
     reached: object  # whatever decides the results, apart from the parameters
     repeats = True  # False if it runs programs in real time
-    prefers_processes = False  # whether a sweep without an executor starts processes
     may_assign_globals = False  # whether a run may set up its state in globals
 
     @abc.abstractmethod
@@ -57,6 +56,10 @@ class Code(abc.ABC):
     def prepare_keep(self, keep: Any) -> Any:
         """Return the outputs that a sweep is to keep in the form that the engine takes."""
         return keep
+
+    def time_first_row(self) -> float:
+        """The seconds of the row that was run to learn the results, or 0."""
+        return 0.0
 
     def list_changed_by_runs(self) -> frozenset[str]:
         """Return the global values that the code itself changes. Their change is no edit."""

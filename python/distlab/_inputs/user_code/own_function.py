@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple, cast
 
 import numpy as np
 
-from distlab._base import draws, user_module, user_output
+from distlab._base import draws, opened_files, user_module, user_output
 from distlab._base.aliases import Array
 from distlab._base.checks import warn
 from distlab._base.notices import about_own_code
@@ -97,6 +97,7 @@ class Function(Code):
     def session(self) -> Iterator[None]:
         """Leave the global generators as they were, and keep prints out of a command's result."""
         with _global_generators, draws.of_run(), contextlib.ExitStack() as stack:
+            stack.enter_context(opened_files.noting(opened_files.collected.get()))  # also in the first row
             if self._prints_to_stderr:
                 stack.enter_context(contextlib.redirect_stdout(sys.stderr))
             of_python, of_numpy = random.getstate(), np.random.get_state()
@@ -157,6 +158,10 @@ class Function(Code):
         if left_out is None:
             left_out = frozenset(results) - {column["key"] for column in self.found.columns}
         return {key: value for key, value in results.items() if key not in left_out} if left_out else results
+
+    def time_first_row(self) -> float:
+        """The seconds of the row that was run to learn the results."""
+        return self.found.seconds
 
     def list_changed_by_runs(self) -> frozenset[str]:
         """Return the global values that the function itself changes, such as a cache."""

@@ -17,6 +17,7 @@ from distlab._base.aliases import Array, Axes, Quantity
 from distlab._base.checks import DEFAULT_SEED, naming, real, short, warn
 from distlab._base.descriptors import Field
 from distlab._base.notices import Notice
+from distlab._base.opened_files import collects_files
 from distlab._diagnostics.collect import refuse_idle
 from distlab._diagnostics.studies import HasWarnings, keeps_warnings, pass_on
 from distlab._engine.run import run
@@ -140,6 +141,7 @@ class Solution(HasWarnings):
 
 @names_all_unknown()
 @keeps_warnings
+@collects_files
 def solve(
     model: str | Model,
     /,
