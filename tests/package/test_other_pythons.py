@@ -23,6 +23,7 @@ TESTS = (
     "binding/test_plain.py",
     "python/engine/test_checkpoint_files.py",
     "python/engine/test_function.py",
+    "python/engine/test_function_values.py",
     "python/grading/test_statement_names.py",
     "python/inputs/test_own_results.py",
     "python/nodes/test_agreement.py",
@@ -34,6 +35,7 @@ TESTS = (
     "python/nodes/test_nodes.py",
     "python/nodes/test_nodes_mistakes.py",
     "python/nodes/test_promises.py",
+    "python/nodes/test_python_meaning.py",
     "python/nodes/test_waiting.py",
     "python/nodes/test_waiting_crashes.py",
     "python/nodes/test_waiting_mistakes.py",
@@ -55,6 +57,7 @@ def test_nodes_functions_and_policies(version: str, tmp_path: Path) -> None:
     # The other libraries beside distlab are built for the running Python.
     (tmp_path / "distlab").symlink_to(Path(dl.__file__).parent)
     options = ["-q", "--tb=short", "-p", "no:cacheprovider", f"--basetemp={tmp_path / 'tests'}"]
+    options += ["-k", "not scipy"]  # it is slow to install
     done = subprocess.run(
         [ROOT / folder / "bin/python", "-m", "pytest", *options, *TESTS],
         cwd=ROOT / "tests",
