@@ -156,7 +156,7 @@ class _Notes:
         if path in self._read or _IGNORED.search(path) or path.startswith(_OWN_FOLDERS):
             return
         status = _find_status(path)
-        if status is not None and self._began <= status.st_mtime <= time.time():
+        if status is not None and self._began < status.st_mtime <= time.time():
             self._written.add(path)  # by a library in C, or by a program that the code has started
         self._read[path] = (name if os.path.isabs(name) else os.path.relpath(path, self._folder), status)
 

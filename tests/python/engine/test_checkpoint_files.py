@@ -211,7 +211,7 @@ def read_in_thread():
     [
         lambda: np.loadtxt("prices.txt"),
         lambda: np.fromfile("prices.txt", "u1"),
-        lambda: np.memmap("prices.txt"),
+        pytest.param(lambda: np.memmap("prices.txt"), marks=pytest.mark.desktop),
         lambda: os.close(os.open(b"prices.txt", os.O_RDONLY)),
         pytest.param(read_in_thread, marks=pytest.mark.desktop),
     ],
