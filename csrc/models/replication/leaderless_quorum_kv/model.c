@@ -40,7 +40,7 @@
       "linearizable", TAIL "write_back=true")                                                               \
     X(TOMBSTONE_COLLECTED_EARLY, "tombstone_collected_early",                                               \
       "A replica forgets a delete at once, while others still hold the value.", "linearizable",             \
-      TAIL "write_back=true delete_fraction=0.2")                                                           \
+      TAIL "write_back=true read_fraction=0.5 delete_fraction=0.2")                                         \
     X(HINT_COUNTS_AS_WRITE, "hint_counts_as_write",                                                         \
       "A hint for a replica that does not answer counts towards w.", "linearizable",                        \
       "nodes=6 failure_timeout=none read_fraction=0.5 "                                                     \
