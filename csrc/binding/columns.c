@@ -345,7 +345,7 @@ static int group_quantiles(const dlab_py_metrics *m, const dlab_field *field, co
         const double level = dlab_py_doubles(q)[i];
         double value = dlab_histogram_quantile(&all, pool, level);
         if (runs != NULL) value = dlab_listed_quantile(runs, n, dlab_py_metrics_buckets(m), level, value);
-        out[i] = field->scale * value;
+        out[i] = dlab_listed_scaled(runs != NULL && n > 0 ? &runs[0] : &all, field->scale, value);
     }
     return DLAB_OK;
 }

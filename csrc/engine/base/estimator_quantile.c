@@ -103,7 +103,8 @@ dlab_interval dlab_estimate_quantile(const dlab_merged_runs *m, double q, const 
 {
     const double total = (double)m->all->count, x = dlab_histogram_quantile(m->all, m->all_cells, q);
     const double best = dlab_listed_quantile(m->runs, m->n, m->cells, q, x);
-    dlab_interval v = { .mean = m->scale * best, .low = NAN, .high = NAN, .se = NAN, .n = (int64_t)m->n };
+    const double mean = m->n > 0 ? dlab_listed_scaled(&m->runs[0], m->scale, best) : m->scale * best;
+    dlab_interval v = { .mean = mean, .low = NAN, .high = NAN, .se = NAN, .n = (int64_t)m->n };
     double runs = 0;
     for (size_t i = 0; i < m->n; i++) {
         runs += m->runs[i].count > 0;

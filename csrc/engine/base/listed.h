@@ -6,16 +6,30 @@
  * values. */
 #ifndef DISTLAB_BASE_LISTED_H
 #define DISTLAB_BASE_LISTED_H
+#include <math.h>
 #include <stdbool.h>
 
 #include <distlab/histogram.h>
 #include <distlab/statistics.h>
 
+static inline bool dlab_is_listed(const dlab_histogram *h)
+{
+    return (h->first & DLAB_HISTOGRAM_SQUEEZED) != 0 && h->count > 0 && h->used > h->count;
+}
+
+/* A value of this histogram in its field's unit. A listed one comes back as it was given: 3e8 / 1e9 is 0.3,
+ * but 3e8 * 1e-9 is a little more, and would miss a goal of 300 ms. */
+static inline double dlab_listed_scaled(const dlab_histogram *h, double scale, double value)
+{
+    if (!dlab_is_listed(h)) return scale * value;
+    const double steps_per_unit = round(1 / scale);
+    return fabs(steps_per_unit * scale - 1) < 1e-15 ? value / steps_per_unit : scale * value;
+}
+
 /* The sorted values of a packed histogram, or NULL if it does not list them. */
 static inline const uint64_t *dlab_listed_values(const dlab_histogram *h, const uint64_t *pool)
 {
-    const bool is_listed = (h->first & DLAB_HISTOGRAM_SQUEEZED) != 0 && h->count > 0 && h->used > h->count;
-    return is_listed ? pool + h->cells.at + (h->used - h->count) : NULL;
+    return dlab_is_listed(h) ? pool + h->cells.at + (h->used - h->count) : NULL;
 }
 
 /* The number of values up to x in a histogram that lists them, or has none. */

@@ -5,6 +5,7 @@
 
 #include <distlab/sweep.h>
 
+#include "engine/base/listed.h"
 #include "engine/frame/ratio.h"
 
 static const struct {
@@ -104,7 +105,7 @@ double dlab_column_value(const dlab_layout *metrics, const dlab_column *c, const
     case DLAB_HISTOGRAM: {
         dlab_histogram h;
         memcpy(&h, at, sizeof h);
-        return f->scale * histogram_value(c, &h, buckets);
+        return dlab_listed_scaled(&h, f->scale, histogram_value(c, &h, buckets));
     }
     default: return dlab_field_number(f, row);
     }

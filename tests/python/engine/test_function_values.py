@@ -240,3 +240,12 @@ def test_an_error_in_a_library_names_the_line_of_the_user():
         dl.run(chooses)
     first_frame = next(line for line in traceback.format_exception(caught.value) if "File" in line)
     assert "in chooses" in first_frame
+
+
+def test_samples_at_a_limit_meet_it():
+    def constant(random):
+        return {"latency [s]": [0.3] * 10, "luck": random.random()}
+
+    run, sweep = dl.run(constant), dl.sweep(constant, reps=3)
+    assert run.latency_mean == run.latency_p99 == run.latency_max == 0.3
+    assert sweep.mean("latency_p99") == sweep.mean("latency_max") == 0.3
