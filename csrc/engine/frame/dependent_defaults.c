@@ -110,7 +110,8 @@ static bool has_chosen(const dlab_call *call, const char *name)
 bool dlab_takes_recorded_arrivals(const dlab_layout *params)
 {
     const int k = dlab_layout_number(params, "arrival_times");
-    return k >= 0 && params->fields[k].table == &dlab_recorded_arrivals &&
+    return k >= 0 && params->fields[k].type == DLAB_TABLE &&
+           strcmp(params->fields[k].table->name, "arrival_times") == 0 &&
            dlab_layout_number(params, "arrival_rate") >= 0;
 }
 
