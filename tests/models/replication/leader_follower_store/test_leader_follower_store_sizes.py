@@ -10,7 +10,7 @@ import stores
 
 STORE = "replication.leader_follower_store"
 KEYS = 1_000_000
-OK, READ, WRITE = 1, 0, 1  # codes in a history
+INVOKE, OK, READ, WRITE = 0, 1, 0, 1  # codes in a history
 pytestmark = stores.NO_OTHER_WARNING
 
 
@@ -25,11 +25,12 @@ def test_10000_sessions_on_a_million_keys_agree_with_their_history() -> None:
     history = result.table("history")
     done = history[history["type"] == OK]
     writes, reads = done[done["f"] == WRITE], done[done["f"] == READ]
-    assert len(writes) - len(reads) > 9500 and writes["key"].max() > 0.99 * KEYS
+    assert (reads["time"] > 2).sum() > 9500 and writes["key"].max() > 0.99 * KEYS
     key_of = dict(zip(writes["value"], writes["key"], strict=True))
     assert all(key_of[read["value"]] == read["key"] for read in reads if read["value"] != 0)
     own = dict(zip(writes["process"], writes["value"], strict=True))
-    reads = reads[reads["time"] <= 2]
+    begun = history[(history["type"] == INVOKE) & (history["f"] == READ) & (history["time"] <= 2)]
+    reads = reads[np.isin(reads["process"], begun["process"])]  # each session reads once
     assert np.mean([read["value"] < own[read["process"]] for read in reads]) == result.read_your_writes
 
 

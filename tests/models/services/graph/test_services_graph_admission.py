@@ -73,11 +73,11 @@ def test_errors_alone_do_not_make_a_bulkhead_refuse() -> None:
     ],
     ids=["caller crashes", "breaker opens", "callee hangs", "hedges"],
 )  # fmt: skip
+@pytest.mark.may_warn("warmup")  # only the time after the trouble is measured
 def test_a_bulkhead_has_all_its_places_after_trouble(trouble: dict[str, Any]) -> None:
     pair = "name=web, calls=db, service=0ms, bulkhead=none, replicas=1; name=db, service=100ms"
-    made = sweep(
-        topology=pair, arrival_rate=100, workers=1000, bulkhead="fixed", bulkhead_limit=10, **trouble
-    )
+    bulkhead = {"bulkhead": "fixed", "bulkhead_limit": 10}
+    made = sweep(topology=pair, arrival_rate=100, workers=1000, warmup=25, **bulkhead, **trouble)
     inside(made, "success_ratio", 1 - erlang_b(10, 10))
 
 
