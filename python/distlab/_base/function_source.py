@@ -232,6 +232,25 @@ def list_attributes(source: Source, variable: str) -> set[str]:
     return {use.argument for use in uses} if all(use.operation == "LOAD_ATTR" for use in uses) else set()
 
 
+def _list_arguments(source: Source, *operations: str) -> set[str]:
+    return {step.argument for step in source.steps if step.operation in operations}
+
+
+def list_imports(source: Source) -> set[str]:
+    """Return the modules that the statements of a function import."""
+    return _list_arguments(source, "IMPORT_NAME")
+
+
+def list_assigned_globals(source: Source) -> set[str]:
+    """Return the globals that a function assigns or deletes."""
+    return _list_arguments(source, "STORE_GLOBAL", "DELETE_GLOBAL")
+
+
+def makes_containers(source: Source) -> bool:
+    """Whether a function has a display or a comprehension of a list, a dict or a set."""
+    return bool(_list_arguments(source, "BUILD_LIST", "BUILD_MAP", "BUILD_CONST_KEY_MAP", "BUILD_SET"))
+
+
 def is_passed_on(source: Source, name: str) -> bool:
     """Whether a function uses a variable or attribute as a whole, rather than only as in `name.member`."""
     loads = (*GLOBALS, "LOAD_DEREF", "LOAD_ATTR")

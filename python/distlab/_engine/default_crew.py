@@ -1,8 +1,9 @@
 """Run the user's Python code in this process or in workers, whichever is faster, if a call names no executor.
 
 The first rows run here and are timed. The rest go to workers only if that saves time, and only as long as it
-makes no other difference. Workers have copies of the code and of its objects, so a worker refuses a task that
-has changed these or imported the user's code from disk. All rows that are left then run here.
+makes no other difference. `portable_code` judges that beforehand. Workers have copies of the code and of its
+objects, so a worker also refuses a task that has changed these, tried to change a file, or imported the
+user's code from disk. That task and all later ones then run here.
 """
 
 from __future__ import annotations
@@ -18,7 +19,7 @@ from typing import TYPE_CHECKING, Any
 import numpy as np
 
 from distlab._base import code_transfer, notices
-from distlab._engine import executor, processes, shared_state
+from distlab._engine import executor, portable_code, processes, shared_state
 from distlab._outputs.block import Block
 from distlab._outputs.job import run_rectangle
 
@@ -47,9 +48,15 @@ class DefaultCrew(executor.Crew):
     def run(self) -> list[Block]:
         """Run rows and return their blocks."""
         self._workers: processes.OptionalWorkers = self.job.executor
+        model = self.job.model
+        self._constants = shared_state.list_constants(model.own_code.reached if model.calls_python else None)
         if self._run_first_rows():
+            # The globals that each run sets are to end with the values of the last row, as in a loop.
+            last = self.cutter.take_last() if self._constants and self.cutter.rows_left else None
             with contextlib.suppress(_Refused):
                 super().run()
+                if last is not None:
+                    self._run_here(last)
         return self.blocks
 
     # In this process.
@@ -131,14 +138,17 @@ class DefaultCrew(executor.Crew):
 
     def _digest_state(self) -> object:
         code = executor.list_user_code(self.job.model, self.job.policies)
-        return shared_state.digest(code, shared_state.list_constants(code))
+        return shared_state.digest(code, self._constants)
 
     # In workers.
 
     def _start(self, gain: float) -> bool:
-        """Start the workers, unless the code cannot be sent, or sending it would use up the `gain` in s."""
+        """Start the workers, unless the code must stay here, or sending it would use up the `gain` in s."""
         self._workers.is_refused = True
         code = executor.list_user_code(self.job.model, self.job.policies)
+        self._libraries = portable_code.examine(code)
+        if self._libraries is None:
+            return False
         try:
             with super()._policies() as parcel:
                 size = len(pickle.dumps((self.job.model.pack_for_workers(), parcel)))
@@ -146,18 +156,25 @@ class DefaultCrew(executor.Crew):
             if overhead > OVERHEAD_MAX * gain:
                 return False
             self._workers.start()
-        except (code_transfer.CannotSend, OSError, NotImplementedError):  # or the system has no semaphores
+        except (code_transfer.CannotSend, OSError, RuntimeError):  # or the system has no semaphores
             return False
-        self._constants = shared_state.list_constants(code)
         self.cutter.least_seconds = max(executor.LEAST_SECONDS, overhead / OVERHEAD_MAX)
         self.cutter.most_seconds = max(executor.TASK_SECONDS, self.cutter.least_seconds)
         self._workers.is_refused = False
         return True
 
     def _task(self, where: Where) -> JsonObject:
-        return {**super()._task(where), "constants": self._constants}
+        return {**super()._task(where), "constants": self._constants, "libraries": self._libraries}
+
+    def _submit(self, most: int) -> None:
+        super()._submit(most + sum(future.done() for future in self.flying))  # these only wait for their turn
 
     def _take(self, future: Future[Any]) -> None:
+        """Take finished tasks in the order of their rows: a refused one may change what later ones read."""
+        while self.flying and (first := next(iter(self.flying))).done():
+            self._take_or_refuse(first)
+
+    def _take_or_refuse(self, future: Future[Any]) -> None:
         error = future.exception()
         if isinstance(error, BrokenExecutor):
             raise error

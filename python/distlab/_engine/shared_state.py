@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import functools
 import types
 from collections.abc import Collection
 from typing import Any
 
+from distlab._base import function_source
 from distlab._base.overwritten_globals import list_overwritten
 from distlab._base.reachable_code import Reach, variables
 
@@ -22,6 +24,8 @@ class _State(Reach):
 
     def _function(self, function: types.FunctionType, depth: int) -> str:
         modules = [value for value in variables(function).values() if isinstance(value, types.ModuleType)]
+        assigned = sorted(function_source.list_assigned_globals(function_source.of(function.__code__)))
+        self._waiting += [(name, function.__globals__.get(name, ...)) for name in assigned]
         return super()._function(function, depth) + self.text(modules, depth)
 
     def _compound(self, value: Any, depth: int) -> str:
@@ -29,10 +33,14 @@ class _State(Reach):
         return super()._compound(value, depth) + (self.text(value.__self__, depth) if is_method else "")
 
 
-def list_constants(code: object) -> frozenset[str]:
-    """Return the names of the globals that the code sets before it reads them, as in `bank.TELLERS = n`."""
-    functions = Reach(code, is_policy=False).functions
-    return frozenset(name for function in functions for _, name in list_overwritten(function))
+def list_constants(function: object) -> frozenset[str]:
+    """Return the names of the globals that each run sets before it reads them, as in `bank.TELLERS = n`.
+
+    The assignments of a helper do not count: a run may skip the helper, or read the global before it.
+    """
+    if isinstance(function, functools.partial):
+        return list_constants(function.func)
+    return frozenset(name for _, name in list_overwritten(function))
 
 
 def digest(code: object, constants: Collection[str]) -> tuple[str, dict[str, str]]:

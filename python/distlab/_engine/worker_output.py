@@ -12,6 +12,7 @@ import functools
 import io
 import logging
 import logging.handlers
+import re
 import sys
 import warnings
 from collections.abc import Callable, Iterator
@@ -27,19 +28,67 @@ _outputs: list[Output] = []  # of the task that this worker runs
 _shown_warnings: dict[Any, Any] = {}  # for Python's filters, which show a warning once
 
 
+class Filter(NamedTuple):
+    """A filter for warnings. Its category is a name, since a worker has another copy of the class, or none."""
+
+    action: Any
+    message: str
+    category: str
+    module: str
+    line: int
+
+
 class Settings(NamedTuple):
     """The state of the calling process that decides what code logs, and how it computes."""
 
     log_levels: dict[str, int]
     numpy_errors: dict[str, Any]
     decimal_context: decimal.Context
+    filters: list[Filter]
+    recursion_limit: int
+    print_options: dict[str, Any]
+
+
+def _name_class(kind: type) -> str:
+    return f"{kind.__module__}.{kind.__name__}"
+
+
+def _write_pattern(pattern: re.Pattern[str] | str | None) -> str:
+    if isinstance(pattern, str):  # Python's default filters have plain texts
+        return re.escape(pattern) + "$"
+    return "" if pattern is None else pattern.pattern
+
+
+class _NamedCategory(type):
+    """The type of a class that stands for all classes with its name."""
+
+    def __subclasscheck__(cls, kind: type) -> bool:
+        return cls.__name__ in map(_name_class, kind.__mro__)
+
+
+@functools.cache
+def _make_category(name: str) -> Any:
+    return _NamedCategory(name, (Warning,), {})
 
 
 def read_settings() -> Settings:
     """Return the settings of this process."""
     loggers = {"": logging.root, **logging.root.manager.loggerDict}
     levels = {name: level for name, logger in loggers.items() if (level := getattr(logger, "level", 0))}
-    return Settings({"": logging.NOTSET} | levels, dict(np.geterr()), decimal.getcontext())
+    filters = [
+        Filter(action, _write_pattern(message), _name_class(kind), _write_pattern(module), line)
+        for action, message, kinds, module, line in warnings.filters
+        for kind in (kinds if isinstance(kinds, tuple) else (kinds,))
+    ]
+    printing = {key: value for key, value in np.get_printoptions().items() if isinstance(value, int | str)}
+    return Settings(
+        {"": logging.NOTSET} | levels,
+        dict(np.geterr()),
+        decimal.getcontext(),
+        filters,
+        sys.getrecursionlimit(),
+        printing,
+    )
 
 
 def _log(record: logging.LogRecord) -> None:
@@ -49,7 +98,10 @@ def _log(record: logging.LogRecord) -> None:
 
 
 def _warn(text: str, category: type[Warning], file: str, line: int) -> None:
-    warnings.warn_explicit(text, category, file, line, registry=_shown_warnings)
+    try:
+        warnings.warn_explicit(text, category, file, line, registry=_shown_warnings)
+    except category as warning:  # it was no error where it arose, as under a filter of the code itself
+        warnings.showwarning(warning, category, file, line)
 
 
 class _Stream(io.TextIOBase):
@@ -101,7 +153,13 @@ def recording(settings: Settings) -> Iterator[list[Output]]:
         stack.enter_context(contextlib.redirect_stderr(_Stream("stderr")))
         stack.enter_context(np.errstate(**settings.numpy_errors))
         stack.enter_context(decimal.localcontext(settings.decimal_context))
-        stack.enter_context(warnings.catch_warnings(action="default"))
+        stack.enter_context(np.printoptions(**settings.print_options))
+        stack.callback(sys.setrecursionlimit, sys.getrecursionlimit())
+        sys.setrecursionlimit(settings.recursion_limit)
+        stack.enter_context(warnings.catch_warnings())
+        warnings.resetwarnings()
+        for action, message, category, module, line in settings.filters:
+            warnings.filterwarnings(action, message, _make_category(category), module, line, append=True)
         warnings.showwarning = _note_warning  # type: ignore[assignment]
         for name, level in settings.log_levels.items():
             logger = logging.getLogger(name)
