@@ -36,9 +36,8 @@ MEMBERS = {
     "os": {"cpu_count", "environ", "fspath", "getcwd", "getenv", "getpid", "kill", "listdir", "path", "sep"},
     "sys": {"float_info", "maxsize", "platform", "stderr", "stdout", "version_info"},
 }
-INDIRECT_BUILTINS = frozenset(
-    {"__builtins__", "__import__", "breakpoint", "eval", "exec", "globals", "input"}
-)
+_HOOKS = [name for name in vars(builtins) if name.startswith("__")]  # such as the function behind `import`
+INDIRECT_BUILTINS = frozenset({*_HOOKS, "__builtins__", "breakpoint", "eval", "exec", "globals", "input"})
 INDIRECT_MEMBERS = frozenset({"__globals__", "__init_subclass__", "__subclasses__", "_getframe", "f_globals"})
 ARITHMETIC = (abs, all, any, bool, divmod, float, int, len, max, min, pow, range, round, str, sum, tuple)
 SETTINGS: dict[str, Callable[[Any], object]] = {
@@ -120,7 +119,7 @@ def _reaches_indirectly(function: types.FunctionType) -> bool:
 
 
 def _list_named(modules: Iterable[str], names: Collection[str]) -> Iterator[Path]:
-    """Yield these modules, their submodules with one of the names, and such members of modules and classes."""
+    """Yield these modules, and what has one of the names among their submodules, members and classes."""
     waiting = [module for module in modules if module in sys.modules and module != "sys"]
     for module in waiting:
         yield (module,)

@@ -29,7 +29,7 @@ _shown_warnings: dict[Any, Any] = {}  # for Python's filters, which show a warni
 
 
 class Filter(NamedTuple):
-    """A filter for warnings. Its category is a name, since a worker has another copy of the class, or none."""
+    """A filter for warnings. Its category is a name, since a worker has at most a copy of the class."""
 
     action: Any
     message: str
