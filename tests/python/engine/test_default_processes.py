@@ -140,8 +140,11 @@ class Box:
 @functools.cache
 def square(n):
     return n * n
-def model(n=1):
+def set_total(n):
     global total
+    total = n
+def model(n=1):
+    global total, last
     STATEMENT
 """
 
@@ -158,6 +161,8 @@ def model(n=1):
         ("Box.items.append(n)", True),
         ("bank.LOG.append(n)", True),
         ("bank.SIZE += 1", True),
+        ("if n: last = n", True),
+        ("n > total and set_total(n)", True),
         ("bank.SIZE = n", False),
         ("total = n", False),
         ("square(n) + len(log) + np.random.random()", False),
@@ -248,7 +253,8 @@ def test_warm_workers_have_no_stale_code(in_processes, tmp_path, monkeypatch):
 @slow
 def test_the_modules_of_a_library_are_not_taken_for_the_users(in_processes):
     def imports(random):
-        importlib.import_module("scipy.sparse")
+        import scipy.sparse  # noqa: F401 - it lists its parts under second names
+
         return where(random)
 
     assert last_process(sweep(imports)) != HERE
