@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 
 from distlab._base.checks import plural, short
 from distlab._nodes.message import Message
-from distlab._nodes.tasks import Tasks, Wait
+from distlab._nodes.tasks import Tasks, Wait, make_timeout
 
 if TYPE_CHECKING:
     from distlab._nodes.times import TimeOrRange
@@ -26,7 +26,7 @@ class Call(Wait):
     __slots__ = ()
 
     def expire(self, tasks: Tasks) -> None:
-        tasks.end_wait(self, None, TimeoutError(f"{self.dests[0]} did not reply to {self.type} in time"))
+        tasks.end_wait(self, None, make_timeout(f"{self.dests[0]} did not reply to {self.type} in time"))
 
 
 class Gathering(Call):
@@ -56,7 +56,7 @@ class Gathering(Call):
 
     def expire(self, tasks: Tasks) -> None:
         counts = f"{len(self.replies)} of {plural(len(self.dests), 'node')}"
-        error: Any = TimeoutError(f"{counts} replied to {self.type}, which is not enough")
+        error: Any = make_timeout(f"{counts} replied to {self.type}, which is not enough")
         error.replies = self.replies
         tasks.end_wait(self, None, error)
 

@@ -27,6 +27,17 @@ Result = TypeVar("Result")
 Failure = tuple[str, float, BaseException]  # the name of a task, the time at which it failed, and why
 
 
+def make_timeout(text: str) -> TimeoutError:
+    """Return the error of a call that got too few replies in time, marked to tell it from the user's own."""
+    error = TimeoutError(text)
+    vars(error)["_dl_is_of_call"] = True
+    return error
+
+
+def _is_timeout_of_call(error: BaseException) -> bool:
+    return "_dl_is_of_call" in vars(error)
+
+
 class Wait(_core.WaitBase):
     """What a task waits for. This class waits only for its timer, and so is a sleep."""
 
@@ -276,7 +287,7 @@ class Tasks(_core.TasksBase):
             self.fail(error)
             return
         runner.creator.failed_children[runner] = error
-        if not isinstance(error, TimeoutError):
+        if not _is_timeout_of_call(error):
             runner.failed_at = self.node._dl_stage.now
 
     def fail_for_child(self, child: Runner, error: BaseException) -> None:
@@ -288,12 +299,12 @@ class Tasks(_core.TasksBase):
     def find_failure(self) -> Failure | None:
         """Return an exception that a task still keeps for its creator.
 
-        A timeout does not count. Of several calls side by side, some time out before their turn to be awaited
-        has come, and a crash can fall in between.
+        The timeout of a call does not count. Of several calls side by side, some time out before their turn
+        to be awaited has come, and a crash can fall in between.
         """
         for runner in self.runners:
             for child, error in runner.failed_children.items():
-                if not isinstance(error, TimeoutError):
+                if not _is_timeout_of_call(error):
                     return child.name, child.failed_at, error
         return None
 

@@ -135,11 +135,23 @@ def test_a_swarm_finds_a_task_that_fails_only_after_a_crash():
     assert found.broken == "no_exception" and "the books are wrong" in found.why
 
 
-@pytest.mark.parametrize("ending", ["timeout", "cancel", "result"])
+def test_a_timeout_that_a_task_raises_itself_is_an_error():
+    class Impatient(Audited):
+        async def audit(self):
+            raise TimeoutError("mine")
+
+    with pytest.raises(dl.NodeError, match="TimeoutError: mine"):
+        dl.Cluster([Impatient], duration=1).run()
+
+
+@pytest.mark.parametrize("ending", ["timeout", "gather", "cancel", "result"])
 def test_a_timeout_or_a_collected_exception_is_no_error_at_the_end(ending):
     class Holds(Audited):
         async def on_start(self):
-            work = self.call("lin-tso", "ts", timeout=1e-6) if ending == "timeout" else self.audit()
+            if ending == "gather":
+                work = self.gather(["lin-tso"], "ts", timeout=1e-6)
+            else:
+                work = self.call("lin-tso", "ts", timeout=1e-6) if ending == "timeout" else self.audit()
             self.task = self.create_task(work)
             await self.sleep(0.2)
             if ending == "cancel":
