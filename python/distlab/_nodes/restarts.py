@@ -7,19 +7,20 @@ back. Where that would lose what is on disk, or might not be what the code means
 from __future__ import annotations
 
 import functools
-from collections.abc import Callable, Coroutine
+from collections.abc import Callable, Coroutine, Sequence
 from types import CoroutineType
 from typing import TYPE_CHECKING, Any
 
+from distlab._nodes.early_reads import EarlyReads
 from distlab._nodes.tasks import Runner, Task, Tasks, start_handler, tasks_of
 
 if TYPE_CHECKING:
     from distlab._nodes.node import Node
 
-ACTIONS = ("persist", "send", "agree", "record")  # through these, a value leaves the node
-ACTS_EARLY = (
-    "after a restart, on_start calls {action} before its first wait, while the persisted self.{name} still "
-    "has its initial value; write await self.sleep(0) after the initial values, or define on_restart"
+ACTIONS = frozenset(["send", "agree", "record"])  # through these, a value leaves the node
+USES_EARLY = (
+    "after a restart, on_start {uses} the persisted self.{name} before its first wait, while that still has "
+    "its initial value; write await self.sleep(0) after the initial values, or define on_restart"
 )
 OVERWRITES = (
     "after a restart, {task} overwrites the persisted self.{name}; give self.{name} its initial value in "
@@ -49,7 +50,7 @@ def call_on_start(node: Node, on_start: Callable[[], object]) -> object:
     persisted = list(node._dl_stage.sheltered)
     result = on_start()
     if persisted and type(result) is CoroutineType:
-        result = _start_main_loop(node, result, persisted)
+        result = _start_main_loop(node, result)
     uninitialised = [name for name in persisted if name not in vars(node) and not hasattr(type(node), name)]
     if uninitialised and node._dl_tasks is not None:
         for runner in node._dl_tasks.runners:
@@ -58,37 +59,55 @@ def call_on_start(node: Node, on_start: Callable[[], object]) -> object:
     return result
 
 
-def _start_main_loop(node: Node, loop: Coroutine[Any, Any, Any], persisted: list[str]) -> Task[Any]:
+def _start_main_loop(node: Node, loop: Coroutine[Any, Any, Any]) -> Task[Any]:
     """Run the coroutine of ``on_start`` up to its first wait, and return its task.
 
-    What a loop does until then may be its first turn, which was to go on from the persisted attributes.
+    What a loop does until then may be its first turn, which was to go on from the persisted attributes. So
+    it may do anything but read or persist their initial values.
     """
     tasks = tasks_of(node)
     stage = node._dl_stage
-    used: set[str] = set()
-    node._dl_stage = _Observed(stage, used)
+    observed = node._dl_stage = _Observed(stage, set())
     try:
         task = tasks.start(loop)
     finally:
         node._dl_stage = stage
-    actions = [action for action in ACTIONS if action in used]
-    initialised = [name for name in persisted if name in vars(node)]
-    if actions and initialised and not task.done():
-        tasks.fail(RuntimeError(ACTS_EARLY.format(action=actions[0], name=initialised[0])))
+    if task.done():
+        return task
+    initial = {name: vars(node)[name] for name in stage.sheltered if name in vars(node)}
+    reset = [name for name, value in initial.items() if not _are_equal(value, stage.sheltered[name])]
+    reads = EarlyReads(type(node), loop, reset)
+    for uses, names in (
+        ("persists", observed.persisted & initial.keys()),
+        ("reads", reads.certain),
+        ("may use", reads.possible if observed.used & ACTIONS or observed.persisted else set()),
+    ):
+        if names:
+            tasks.fail(RuntimeError(USES_EARLY.format(uses=uses, name=min(names))))
     return task
+
+
+def _are_equal(value: object, stored: object) -> bool:
+    """Whether a value equals plain data. Comparing the types first keeps arrays from answering."""
+    return type(value) is type(stored) and value == stored
 
 
 class _Observed:
     """Stands for a stage or its host, and adds the names of the members that a node uses to `used`."""
 
-    def __init__(self, target: object, used: set[str]) -> None:
+    def __init__(self, target: Any, used: set[str]) -> None:
         self._target = target
-        self._used = used
+        self.used = used
+        self.persisted: set[str] = set()  # the names of attributes
+
+    def persist(self, node: Node, names: Sequence[str]) -> None:
+        self.persisted.update(names or vars(node))
+        self._target.persist(node, names)
 
     def __getattr__(self, name: str) -> Any:
-        self._used.add(name)
+        self.used.add(name)
         member = getattr(self._target, name)
-        return _Observed(member, self._used) if name == "host" else member
+        return _Observed(member, self.used) if name == "host" else member
 
 
 class _WatchedCoroutine:

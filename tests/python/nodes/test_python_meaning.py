@@ -270,6 +270,84 @@ def test_a_main_loop_that_acts_on_initial_values_is_refused_at_its_restart(act):
             dl.Cluster([kind], faults=CRASH).run()
 
 
+class Greets(Ticks):
+    async def on_start(self):
+        super().on_start()
+        self.period, self.name = 100, self.id
+        self.persist("period" if self.now < 1 else "name")
+        self.send("lin-tso", "ts")
+        while True:
+            await self.sleep(self.period)  # the same value as on disk
+            self.note(self.total)
+
+    def on_message(self, message):
+        pass
+
+
+class Gathers(Greets):
+    async def on_start(self):
+        self.counts, self.total = {}, 0
+        for node in self.node_ids:
+            self.counts[node] = 0
+        self.set_timer("tick", 1)
+        await self.gather(["lin-tso"], "ts")
+        self.note(self.total)
+
+
+class Follows(Greets):
+    async def on_start(self):
+        Ticks.on_start(self)
+        while True:
+            if self.id == "the leader":
+                self.send("lin-tso", "ts", total=self.total)
+            await self.sleep(100)
+
+
+@pytest.mark.parametrize("kind", [Greets, Gathers, Follows, enclose(Greets)])
+def test_a_main_loop_may_do_anything_else_before_its_first_wait(kind):
+    state = dl.Cluster([kind], faults=CRASH).run().nodes["n0"]
+    assert (state["counts"], state["total"]) == ({"n0": 14}, 14)
+
+
+class Copies(Ticks):
+    async def on_start(self):
+        super().on_start()
+        total = self.total
+        await self.sleep(0.1)
+        self.total = total
+
+
+class Counts(Ticks):
+    async def on_start(self):
+        super().on_start()
+        while True:
+            self.count()
+            await self.sleep(100)
+
+    def count(self):
+        self.total += 1
+
+
+class Announces(Greets):
+    async def on_start(self):
+        Ticks.on_start(self)
+        await self.announce()
+
+    async def announce(self):
+        for service in ["lin-tso"]:
+            await self.call(
+                service,
+                "ts",
+                total=self.total,
+            )
+
+
+@pytest.mark.parametrize("kind", [Copies, Counts, Announces])
+def test_a_main_loop_that_reads_an_initial_value_is_refused_at_its_restart(kind):
+    with pytest.raises(dl.NodeError, match=r"the persisted self\.(total|counts) before its first wait"):
+        dl.Cluster([kind], faults=CRASH).run()
+
+
 def test_a_task_that_sets_the_initial_values_is_refused_at_its_restart():
     class Delegates(Ticks):
         def on_start(self):
