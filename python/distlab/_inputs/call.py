@@ -45,6 +45,7 @@ class FirstRows(NamedTuple):
     crn: bool = True
     mask: bool = False  # whether the call goes on after a row has failed
     token: Token | None = None
+    is_default: bool = False  # whether the call has not asked for its repetitions
 
 
 def resolve(
@@ -87,8 +88,10 @@ def resolve(
     if is_code(first_argument) and not hasattr(first_argument, "_as_model"):
         from distlab._inputs.user_code import own_first_run
 
-        rows = own_first_run.list_rows(plan, first_rows or FirstRows())
-        plan.model = own_first_run.learn(cast("OwnModel", plan.model), rows)
+        first_rows = first_rows or FirstRows()
+        rows = own_first_run.list_rows(plan, first_rows)
+        pairs = own_first_run.list_pairs(plan, first_rows) if first_rows.is_default else None
+        plan.model = own_first_run.learn(cast("OwnModel", plan.model), rows, pairs)
     return plan
 
 

@@ -190,11 +190,13 @@ def ignores_its_seed(seed):
     ],
 )
 def test_repetitions_of_a_fixed_seed_are_refused_with_its_line(function):
-    for reps in (None, 2):
-        with pytest.raises(dl.FunctionError, match=r"fixed seed.*\n.*line \d+ of test_function.py: .*42"):
-            dl.sweep(function, reps=reps)
+    with_line = r"fixed seed.*\n.*line \d+ of test_function.py: .*42"
+    with pytest.raises(dl.FunctionError, match=with_line):
+        dl.sweep(function, reps=2)
+    with pytest.warns(dl.DistlabWarning, match=with_line):
+        formula = dl.sweep(function)
     once = dl.sweep(function, reps=1)
-    assert once["value"] == dl.run(function).value
+    assert formula.reps == 1 and formula["value"] == once["value"] == dl.run(function).value
     with pytest.raises(dl.FunctionError, match="fixed seed"):
         dl.sweep(function, reps=1, precision=0.01)
 
@@ -202,7 +204,36 @@ def test_repetitions_of_a_fixed_seed_are_refused_with_its_line(function):
 @pytest.mark.may_warn("own_code")
 def test_repetitions_of_a_copied_generator_are_refused():
     with pytest.raises(dl.FunctionError, match="in the parameter source"):
-        dl.sweep(lambda source=None: source.random(), source=random.Random(1))
+        dl.sweep(lambda source=None: source.random(), source=random.Random(1), reps=2)
+
+
+@pytest.mark.parametrize("reps", [None, 3])
+def test_fixed_data_is_no_fixed_seed_if_a_later_point_draws(seen, reps):
+    def model(noise=0.0):
+        math.seen.append(1)
+        return makes_generator() + (random.expovariate(1 / noise) if noise else 0)
+
+    sweep = dl.sweep(model, noise=[0, 0.5], reps=reps)
+    assert [len(set(point)) for point in sweep.array["value"]] == [1, reps or 20]
+    assert len(seen) == 2 * sweep.reps
+
+
+@pytest.mark.parametrize("policies", [["fair", "fixed"], ["fixed", "fair"]])
+def test_a_seed_that_is_fixed_at_one_point_is_reported_with_its_line(policies):
+    def model(policy="fair"):
+        return seeds_python() if policy == "fixed" else random.random()
+
+    with pytest.warns(dl.DistlabWarning, match=r"calls random.seed.*\n.*random.seed\(42\)"):
+        dl.sweep(model, policy=policies, reps=3)
+
+
+def test_a_study_takes_a_function_with_a_fixed_seed_for_a_formula():
+    def model(size=1.0):
+        return {"cost": size * seeds_python()}
+
+    with pytest.warns(dl.DistlabWarning, match="counts as a formula"):
+        solution = dl.solve(model, vary="size", between=(0.1, 10), column="cost", target=1)
+    assert solution.value == pytest.approx(1 / random.Random(42).random(), rel=0.01)
 
 
 def test_a_fixed_seed_may_build_what_all_runs_share(seen):

@@ -7,6 +7,7 @@ core asks for it. A study needs the columns before it has any rows, and starts w
 from __future__ import annotations
 
 import functools
+import itertools
 import time
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, NamedTuple, cast
@@ -38,11 +39,12 @@ class Findings(NamedTuple):
     columns: list[JsonObject]
     is_exact: bool = False  # whether all repetitions would be equal, as those of a formula are
     used: frozenset[str] = frozenset()  # the global generators from which it draws
-    seeded: tuple[str, ...] = ()  # the places that may fix a seed, until two repetitions have differed
+    seeded: tuple[str, ...] = ()  # the places that may fix a seed
     changed: frozenset[str] = frozenset()  # the global values that it changes
     warnings: tuple[notices.Notice, ...] = ()
     left_out: frozenset[str] | None = frozenset()  # keys of results; None for all that have no column
     seconds: float = 0.0  # that the row took
+    is_varied: bool = False  # whether it is known to have random numbers that are not fixed
 
 
 class Row(NamedTuple):
@@ -54,6 +56,9 @@ class Row(NamedTuple):
     key: int
 
 
+Pair = tuple[Row, Row]  # two repetitions of a point
+
+
 class Kept(NamedTuple):
     """A row that was called before the core has asked for it."""
 
@@ -63,16 +68,26 @@ class Kept(NamedTuple):
     has_drawn: bool = False  # whether distlab has drawn for it
 
 
+def _make_row(plan: design.Plan, first_rows: FirstRows, point: int, rep: int) -> Row:
+    if first_rows.token is not None and first_rows.token.cancelled:
+        raise _core.Cancelled(f"{plan.model.name}: stopped before its first result")
+    key = _core.row_keys(first_rows.seed, 1, 1, first_rows.crn, point, rep).item()
+    return Row((point, rep), plan.rows.reshape(-1, 1)[point].reshape(()), plan.pool, key)
+
+
 def list_rows(plan: design.Plan, first_rows: FirstRows) -> Iterator[Row]:
     """Yield the rows of a call that may be tried for its columns: the first, or all if errors are masked."""
-    for point, parameters in enumerate(plan.rows.reshape(-1, 1)):
+    for point in range(plan.rows.size):
         for rep in range(first_rows.reps):
-            if first_rows.token is not None and first_rows.token.cancelled:
-                raise _core.Cancelled(f"{plan.model.name}: stopped before its first result")
-            key = _core.row_keys(first_rows.seed, 1, 1, first_rows.crn, point, rep).item()
-            yield Row((point, rep), parameters.reshape(()), plan.pool, key)
+            yield _make_row(plan, first_rows, point, rep)
             if not first_rows.mask:
                 return
+
+
+def list_pairs(plan: design.Plan, first_rows: FirstRows) -> Iterator[Pair]:
+    """Yield the first two repetitions of each point of a call."""
+    for point in range(plan.rows.size):
+        yield _make_row(plan, first_rows, point, 0), _make_row(plan, first_rows, point, 1)
 
 
 def guess_rows(model: OwnModel, values: Mapping[str, Sequence[Any]]) -> Iterator[Row]:
@@ -84,8 +99,17 @@ def guess_rows(model: OwnModel, values: Mapping[str, Sequence[Any]]) -> Iterator
         yield Row((0, 0), row, pool.arrays, _core.row_keys(1, 1, 1, True).item())
 
 
-def learn(model: OwnModel, rows: Iterable[Row]) -> OwnModel:
-    """Call rows until one succeeds, and return the model with its columns. If none does, raise."""
+def guess_pairs(model: OwnModel, values: Mapping[str, Sequence[Any]]) -> Iterator[Pair]:
+    """Yield two repetitions with the first values of a study, and two with the last."""
+    for row in itertools.islice(guess_rows(model, values), 2):
+        yield row, row._replace(place=(0, 1), key=_core.row_keys(1, 1, 1, True, 0, 1).item())
+
+
+def learn(model: OwnModel, rows: Iterable[Row], pairs: Iterable[Pair] | None) -> OwnModel:
+    """Call rows until one succeeds, and return the model with its columns. If none does, raise.
+
+    A call that has not asked for repetitions gives `pairs`. If these show a fixed seed, it gets a formula.
+    """
     code = cast("Function", model.own_code)
     failures: list[Exception] = []
     for row in rows:
@@ -104,6 +128,13 @@ def learn(model: OwnModel, rows: Iterable[Row]) -> OwnModel:
     for column in code.found.columns:
         if column["name"] in code.parameter_names:
             raise TypeError(f"{code.title}: {column['name']} is a parameter, so give the result another name")
+    if pairs is not None and _has_fixed_seed(model, code, pairs):
+        code.found = code.found._replace(is_exact=True)
+        sentence = (
+            f"{code.title} has a fixed seed, so it counts as a formula and gets no interval. To repeat it "
+            f"with other numbers, give it a parameter `seed` and use that in its place{_name_places(code)}"
+        )
+        warn(notices.about_own_code(code.title, sentence))
     definition = model.definition.copy()
     definition["results"] = code.found.columns
     definition["exact"] = code.found.is_exact
@@ -155,6 +186,7 @@ def _observe(model: OwnModel, code: Function, point: Point, row: Row) -> Kept:
         warnings=tuple(warnings),
         left_out=frozenset(left_out),
         seconds=seconds,
+        is_varied=bool(hints.unseeded and not code.generators),
     )
     return Kept(row.place, stored, next_numbers, run_draws.has_drawn)
 
@@ -204,38 +236,69 @@ def _list_doubts(
 
 
 def check_repetitions(job: Job, code: Function) -> None:
-    """Refuse repetitions of a function whose random numbers all have a fixed seed.
+    """Refuse repetitions of a function whose random numbers all have a fixed seed."""
+    if job.keys.shape[1] < 2:
+        return
 
-    The first two repetitions show that: they have the same results, and neither has drawn from its run.
-    """
-    if not code.found.seeded or job.keys.shape[1] < 2:
-        return
-    model = cast("OwnModel", job.model)
-    point = max((kept.place[0] for kept in code.kept.values()), default=0)  # earlier ones have failed
-    parameters = job.rows[point : point + 1]
-    _core.check(model.key, parameters, job.pool)
-    rows = (Row((point, rep), parameters.reshape(()), job.pool, int(job.keys[point, rep])) for rep in (0, 1))
-    first, second = (_keep(model, code, row) for row in rows)
-    if isinstance(first.outcome, Exception) or isinstance(second.outcome, Exception):
-        return
-    reseeded = sorted(name for name, _ in first.next_numbers.items() & second.next_numbers.items())
-    draws_from_run = (
-        first.has_drawn
-        or second.has_drawn
-        or first.next_numbers != second.next_numbers
-        or own_randomness.may_use(code.function, code.generators)
-    )
-    places = "".join(f"\n  {place}" for place in code.found.seeded[:3])
-    if not draws_from_run and own_results.are_equal(first.outcome, second.outcome):
+    def make_row(point: int, rep: int) -> Row:
+        return Row((point, rep), job.rows[point : point + 1].reshape(()), job.pool, int(job.keys[point, rep]))
+
+    pairs = ((make_row(point, 0), make_row(point, 1)) for point in range(len(job.rows)))
+    if _has_fixed_seed(cast("OwnModel", job.model), code, pairs):
         raise FunctionError(
             f"{code.title} has a fixed seed, so all repetitions would be equal. Give it a parameter `seed` "
-            f"and use that in its place, or ask for one run with reps=1{places}"
+            f"and use that in its place, or ask for one run with reps=1{_name_places(code)}"
         )
-    if reseeded:
-        calls = " and ".join(f"{name}.seed" for name in reseeded)
-        sentence = (
-            f"{code.title} calls {calls}, so all repetitions draw the same numbers there. Remove that call, "
-            f"since distlab seeds each run{places}"
+
+
+def _has_fixed_seed(model: OwnModel, code: Function, pairs: Iterable[Pair]) -> bool:
+    """Whether at every point, both repetitions have the same results, and neither has drawn from its run.
+
+    The rows are kept for the call. Points that fail say nothing, and the call reports them later.
+    """
+    if not code.found.seeded or code.found.is_varied:
+        return False
+    may_use_generator = own_randomness.may_use(code.function, code.generators)
+    is_fixed = False
+    for pair in pairs:
+        try:
+            _core.check(model.key, pair[0].parameters.reshape(1), pair[0].pool)
+        except ValueError:
+            continue
+        first = _keep(model, code, pair[0])
+        if isinstance(first.outcome, Exception):
+            continue
+        second = _keep(model, code, pair[1])
+        is_fixed = not (
+            may_use_generator
+            or first.has_drawn
+            or second.has_drawn
+            or first.next_numbers != second.next_numbers
+            or isinstance(second.outcome, Exception)
+            or not own_results.are_equal(first.outcome, second.outcome)
         )
-        warn(notices.about_own_code(code.title, sentence))
+        if not is_fixed:
+            code.found = code.found._replace(is_varied=True)
+            for earlier, later in itertools.pairwise(sorted(code.kept.values(), key=lambda kept: kept.place)):
+                if earlier.place[0] == later.place[0] and later.place[1] == 1:
+                    warn_of_reseeding(code, earlier.next_numbers, later.next_numbers)
+            break
+    return is_fixed
+
+
+def warn_of_reseeding(code: Function, first: Mapping[str, float], second: Mapping[str, float]) -> None:
+    """Warn once if a global generator has the same next number after two repetitions of a point."""
+    reseeded = sorted(name for name, _ in first.items() & second.items())
+    if not reseeded or not code.found.seeded:
+        return
+    calls = " and ".join(f"{name}.seed" for name in reseeded)
+    sentence = (
+        f"{code.title} calls {calls}, so all repetitions draw the same numbers there. Remove that call, "
+        f"since distlab seeds each run{_name_places(code)}"
+    )
     code.found = code.found._replace(seeded=())
+    warn(notices.about_own_code(code.title, sentence))
+
+
+def _name_places(code: Function) -> str:
+    return "".join(f"\n  {place}" for place in code.found.seeded[:3])

@@ -79,12 +79,13 @@ class Function(Code):
         self.found = own_first_run.Findings([])
         self._prints_to_stderr = user_output.goes_to_stderr.get()
         self.kept: dict[tuple[str, int], own_first_run.Kept] = {}  # by the point and the key
+        self._latest: dict[str, tuple[int, dict[str, float]]] = {}  # the key and next numbers of each point
 
     def __getstate__(self) -> dict[str, Any]:
-        return {name: value for name, value in vars(self).items() if name != "kept"}
+        return {name: value for name, value in vars(self).items() if name not in ("kept", "_latest")}
 
     def __setstate__(self, state: dict[str, Any]) -> None:
-        vars(self).update(state, kept={})
+        vars(self).update(state, kept={}, _latest={})
 
     def at(self, model: own.OwnModel, row: Array, pool: Sequence[Array]) -> Point:
         """Return the arguments at one point."""
@@ -137,15 +138,26 @@ class Function(Code):
                 raise kept.outcome
             yield kept.outcome
         elif not self.found.is_exact:
-            yield self._select(self.call(point, key)[0])
+            results = self.call(point, key)[0]
+            if self.found.seeded:
+                self._watch_generators(point, key)
+            yield self._select(results)
         else:
             results, run_draws = self.call(point, 0)
-            if run_draws.has_drawn or self.peek_used(0):
+            if run_draws.has_drawn or self.peek_used(0).keys() - self.found.used:  # those have a fixed seed
                 raise own_results.BadResult(
                     "it draws random numbers here, but drew none in its first run, so it was taken for a "
                     "formula; give it a parameter `random`"
                 )
             yield self._select(results)
+
+    def _watch_generators(self, point: Point, key: int) -> None:
+        """Compare the global generators with those after the last run at this point, to find a fixed seed."""
+        identity, next_numbers = point.identify(), _peek()
+        last_key, last_numbers = self._latest.get(identity, (key, next_numbers))
+        self._latest[identity] = key, next_numbers
+        if last_key != key:
+            own_first_run.warn_of_reseeding(self, last_numbers, next_numbers)
 
     def convert(self, results: Mapping[str, Any]) -> list[own_results.Stored]:
         """Return the results of a run as the core takes them."""
@@ -257,7 +269,10 @@ def model_of(
     for name in signature.arguments:
         model.add_values(name, values[name])
     warn_of_copies(function, signature, {name: values[name] or [defaults[name]] for name in model.labelled})
-    return model if has_plan else own_first_run.learn(model, own_first_run.guess_rows(model, values))
+    if has_plan:
+        return model
+    rows, pairs = own_first_run.guess_rows(model, values), own_first_run.guess_pairs(model, values)
+    return own_first_run.learn(model, rows, pairs)
 
 
 def _list_axis_values(given: Mapping[str, Any], varied: Collection[str]) -> dict[str, list[Any]]:
