@@ -135,6 +135,19 @@ def test_the_global_generators_are_seeded_and_restored():
     assert before == (random.getstate(), np.random.get_state()[1].tolist())
 
 
+def test_a_run_gets_no_normal_number_that_an_earlier_one_has_left():
+    def model(random):
+        return {"own": random.gauss(), "shared": draws_normal()}
+
+    sweep = dl.sweep(model, reps=3)
+    for name in ("own", "shared"):
+        assert [sweep.replay(rep=rep)[name] for rep in range(3)] == sweep.array[name].ravel().tolist()
+
+
+def draws_normal():
+    return random.gauss()
+
+
 def seeds_python():
     random.seed(42)
     return random.random()

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple, cast
 
 import numpy as np
 
-from distlab._base import draws, opened_files, user_module, user_output
+from distlab._base import draws, global_generators, opened_files, user_module, user_output
 from distlab._base.aliases import Array
 from distlab._base.checks import warn
 from distlab._base.notices import about_own_code
@@ -32,11 +32,18 @@ if TYPE_CHECKING:
     from distlab._outputs.job import Job
 
 
+# Seeding is most of a row's cost, and a part of that goes to the checks of `random.Random.seed`.
+_seed_twister: Callable[[random.Random, int], None] = vars(random.Random.__mro__[1])["seed"]
+_GLOBAL_RANDOM: Any = global_generators.find("random")
+
+
 class _Random(random.Random):
     """The generator of one run. With another seed, all repetitions would be equal."""
 
+    gauss_next = None
+
     def __init__(self, key: int = 0) -> None:
-        random.Random.seed(self, key)
+        _seed_twister(self, key)
 
     seed = RandomOfRun.seed
 
@@ -47,6 +54,7 @@ GENERATORS: dict[str, Callable[[int], object]] = {
     "seed": lambda key: key >> 33,  # 31 bits, which every library takes
 }
 MODULE_OFFSET = 2**64  # keeps the numbers of the module `random` apart from those of the parameter
+_NO_KEYS: frozenset[str] = frozenset()
 _global_generators = threading.RLock()  # the threads of a process must take turns with them
 
 
@@ -112,10 +120,10 @@ class Function(Code):
         """Run the function once. Return its results, and what it drew from distributions."""
         _seed_global_generators(key)
         run_draws = draws.begin(key, point.names)
-        keywords = dict(point.make_arguments())
+        keywords = {**point.make_arguments()}
         for name in self.generators:
             keywords[name] = GENERATORS[name](key)
-        positional = [keywords.pop(name) for name in self._positional]
+        positional = [keywords.pop(name) for name in self._positional] if self._positional else ()
         try:
             return own_results.as_dict(self.function(*positional, **keywords)), run_draws
         except SystemExit as stop:  # it would end a worker, or the user's script without a word
@@ -138,10 +146,10 @@ class Function(Code):
                 raise kept.outcome
             yield kept.outcome
         elif not self.found.is_exact:
-            results = self.call(point, key)[0]
+            results, _ = self.call(point, key)
             if self.found.seeded:
                 self._watch_generators(point, key)
-            yield self._select(results)
+            yield results if self.found.left_out == _NO_KEYS else self._select(results)
         else:
             results, run_draws = self.call(point, 0)
             if run_draws.has_drawn or self.peek_used(0).keys() - self.found.used:  # those have a fixed seed
@@ -206,7 +214,8 @@ class Function(Code):
 
 
 def _seed_global_generators(key: int) -> None:
-    random.seed(key + MODULE_OFFSET)
+    _seed_twister(_GLOBAL_RANDOM, key + MODULE_OFFSET)
+    _GLOBAL_RANDOM.gauss_next = None  # as `random.seed` does
     np.random.seed(key & 0xFFFFFFFF)
 
 

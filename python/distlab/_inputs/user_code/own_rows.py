@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import Generator, Sequence
-from typing import TYPE_CHECKING, Any, cast
+from typing import TYPE_CHECKING, Any
 
 from distlab import _core
 from distlab._base import libraries, tracebacks
@@ -60,7 +60,8 @@ class _Block:
 
     def begin(self, row: int) -> object:
         """Start a row. Return the Host that the core must simulate, or None."""
-        self.close()
+        if self._steps is not None:  # the last row has failed
+            self._steps.close()
         self._row = row
         point_number = row // self._reps
         if point_number != self._point_number:
@@ -72,13 +73,14 @@ class _Block:
     def end(self) -> list[Any]:
         """Finish the row and return its results."""
         assert self._steps is not None
-        results: Any = next(self._steps)
-        if not isinstance(results, list):  # those of a kept row are converted already
+        results = next(self._steps)
+        if type(results) is not list:  # those of a kept row are converted already
             results = own_results.convert(self._columns, self._result_keys, results)
         for place, name in self._sampled:
             if results[place].size <= own_samples.LISTED_MAX:
                 self.samples.setdefault(name, {})[self._row] = results[place]
-        return cast("list[Any]", results)
+        self._steps = next(self._steps, None)  # cheaper than closing it, which raises an exception in it
+        return results
 
     def raised(self, error: Exception) -> str:
         """Keep the exception of `begin` or `end`, and return the text of the row's failure."""
