@@ -185,7 +185,13 @@ class Mistaken(Monitor):
             self.sleep(1)
         if self.params.mistake == "restart":
             self.persist("misses")
+        if self.params.mistake == "none":
+            self.send(self.id, "hello")
         await self.sleep(100)
+
+    def on_hello(self, message):
+        self.misses += 1
+        self.persist("misses")
 
     async def audit(self):
         raise AssertionError("the books are wrong")
@@ -200,7 +206,7 @@ def test_a_handed_in_class_fails_for_the_same_mistakes_in_a_process_of_its_own()
         for mistake, text in words.items():
             with pytest.raises(dl.NodeError, match=text):
                 dl.Cluster([node] * 2, mistake=mistake, **WATCH).run()
-        return True
+        return dl.Cluster([node] * 2, mistake="none", **WATCH).run().broken is None
 
     assert grade_together_and_apart(judge, "Mistaken", MISTAKEN) == [True, True]
 
