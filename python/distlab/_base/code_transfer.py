@@ -12,7 +12,9 @@ import contextlib
 import functools
 import io
 import itertools
+import linecache
 import marshal
+import os
 import pickle
 import sys
 import types
@@ -62,6 +64,14 @@ def _add_cache(function: Callable[..., object], options: dict[str, Any]) -> Call
     return functools.lru_cache(**options)(function)
 
 
+def _load_code(data: bytes, cell: list[str]) -> types.CodeType:
+    """Load code with the lines of its notebook cell, if any, which no file holds."""
+    code: types.CodeType = marshal.loads(data)
+    if cell:
+        linecache.cache[code.co_filename] = (0, None, cell, code.co_filename)
+    return code
+
+
 def _same_module(module: ModuleType) -> ModuleType:
     return module
 
@@ -92,7 +102,8 @@ def _by_value(value: object, modules: Iterable[str]) -> bytes:
             if is_global_generator(value):
                 return global_generators.reduce(value)
             if isinstance(value, types.CodeType):
-                return marshal.loads, (marshal.dumps(value),)
+                cell = [] if os.path.exists(value.co_filename) else linecache.getlines(value.co_filename)
+                return _load_code, (marshal.dumps(value), cell)
             if isinstance(value, CACHE) and not libraries.in_library(value.__module__):
                 return _add_cache, (value.__wrapped__, value.cache_parameters())  # it would be sent by name
             if id(value) in copies:

@@ -4,6 +4,7 @@ import asyncio
 import collections
 import dataclasses
 import inspect
+import linecache
 import random
 import sys
 import warnings
@@ -12,6 +13,7 @@ import numpy as np
 import pytest
 
 import distlab as dl
+from distlab._base import code_transfer
 from distlab._nodes.enclosing import enclose
 from distlab._nodes.node_random import Random, SearchedRandom
 
@@ -307,6 +309,23 @@ class Follows(Greets):
 def test_a_main_loop_may_do_anything_else_before_its_first_wait(kind):
     state = dl.Cluster([kind], faults=CRASH).run().nodes["n0"]
     assert (state["counts"], state["total"]) == ({"n0": 14}, 14)
+
+
+CELL = """
+class Greeter(Greets):
+    async def on_start(self):
+        await super().on_start()
+"""
+
+
+def test_a_worker_gets_the_source_of_a_main_loop_in_a_notebook(monkeypatch):
+    monkeypatch.setitem(linecache.cache, "<cell>", (0, None, CELL.splitlines(keepends=True), "<cell>"))
+    names = {"__name__": "__main__", "Greets": Greets}
+    exec(compile(CELL, "<cell>", "exec"), names)  # noqa: S102
+    packed = code_transfer.pack(names["Greeter"].on_start.__code__)
+    del linecache.cache["<cell>"]
+    code_transfer.unpack(*packed)
+    assert dl.Cluster([names["Greeter"]], faults=CRASH).run().nodes["n0"]["total"] == 14
 
 
 class Copies(Ticks):
