@@ -240,6 +240,7 @@ def test_a_seed_that_is_fixed_at_one_point_is_reported_with_its_line(policies):
         dl.sweep(model, policy=policies, reps=3)
 
 
+@pytest.mark.tier(1)
 def test_a_study_takes_a_function_with_a_fixed_seed_for_a_formula():
     def model(size=1.0):
         return {"cost": size * seeds_python()}
@@ -247,6 +248,14 @@ def test_a_study_takes_a_function_with_a_fixed_seed_for_a_formula():
     with pytest.warns(dl.DistlabWarning, match="counts as a formula"):
         solution = dl.solve(model, vary="size", between=(0.1, 10), column="cost", target=1)
     assert solution.value == pytest.approx(1 / random.Random(42).random(), rel=0.01)
+
+
+@pytest.mark.tier(1)
+def test_a_run_with_a_fixed_seed_can_be_explained():
+    def model(size=2.0):
+        return {"cost": size * makes_generator()}
+
+    assert "size=" in str(dl.run(model).explain())
 
 
 def test_a_fixed_seed_may_build_what_all_runs_share(seen):

@@ -227,7 +227,7 @@ class Trials:
         plan = design.Plan(self.model, dims, rows, self.pool.arrays, self.data.mutant)
         memory = self.data.budget["memory"] if self.data.budget else 0
         budget = {"steps": math.ceil(steps_max)} | ({"memory": memory} if memory else {})
-        sampling = engine.Sampling(reps, reps, {}, self.data.seed, True, 0.95)
+        sampling = engine.Sampling(reps, reps, {}, self.data.seed, True, 0.95, may_be_equal=True)
         with notices.recording(silent=True):
             job = engine.make_job(
                 plan,
