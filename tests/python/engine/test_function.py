@@ -135,6 +135,19 @@ def test_the_global_generators_are_seeded_and_restored():
     assert before == (random.getstate(), np.random.get_state()[1].tolist())
 
 
+def test_a_run_gets_no_normal_number_that_an_earlier_one_has_left():
+    def model(random):
+        return {"own": random.gauss(), "shared": draws_normal()}
+
+    sweep = dl.sweep(model, reps=3)
+    for name in ("own", "shared"):
+        assert [sweep.replay(rep=rep)[name] for rep in range(3)] == sweep.array[name].ravel().tolist()
+
+
+def draws_normal():
+    return random.gauss()
+
+
 def seeds_python():
     random.seed(42)
     return random.random()
@@ -190,11 +203,13 @@ def ignores_its_seed(seed):
     ],
 )
 def test_repetitions_of_a_fixed_seed_are_refused_with_its_line(function):
-    for reps in (None, 2):
-        with pytest.raises(dl.FunctionError, match=r"fixed seed.*\n.*line \d+ of test_function.py: .*42"):
-            dl.sweep(function, reps=reps)
+    with_line = r"fixed seed.*\n.*line \d+ of test_function.py: .*42"
+    with pytest.raises(dl.FunctionError, match=with_line):
+        dl.sweep(function, reps=2)
+    with pytest.warns(dl.DistlabWarning, match=with_line):
+        formula = dl.sweep(function)
     once = dl.sweep(function, reps=1)
-    assert once["value"] == dl.run(function).value
+    assert formula.reps == 1 and formula["value"] == once["value"] == dl.run(function).value
     with pytest.raises(dl.FunctionError, match="fixed seed"):
         dl.sweep(function, reps=1, precision=0.01)
 
@@ -202,7 +217,45 @@ def test_repetitions_of_a_fixed_seed_are_refused_with_its_line(function):
 @pytest.mark.may_warn("own_code")
 def test_repetitions_of_a_copied_generator_are_refused():
     with pytest.raises(dl.FunctionError, match="in the parameter source"):
-        dl.sweep(lambda source=None: source.random(), source=random.Random(1))
+        dl.sweep(lambda source=None: source.random(), source=random.Random(1), reps=2)
+
+
+@pytest.mark.parametrize("reps", [None, 3])
+def test_fixed_data_is_no_fixed_seed_if_a_later_point_draws(seen, reps):
+    def model(noise=0.0):
+        math.seen.append(1)
+        return makes_generator() + (random.expovariate(1 / noise) if noise else 0)
+
+    sweep = dl.sweep(model, noise=[0, 0.5], reps=reps)
+    assert [len(set(point)) for point in sweep.array["value"]] == [1, reps or 20]
+    assert len(seen) == 2 * sweep.reps
+
+
+@pytest.mark.parametrize("policies", [["fair", "fixed"], ["fixed", "fair"]])
+def test_a_seed_that_is_fixed_at_one_point_is_reported_with_its_line(policies):
+    def model(policy="fair"):
+        return seeds_python() if policy == "fixed" else random.random()
+
+    with pytest.warns(dl.DistlabWarning, match=r"calls random.seed.*\n.*random.seed\(42\)"):
+        dl.sweep(model, policy=policies, reps=3)
+
+
+@pytest.mark.tier(1)
+def test_a_study_takes_a_function_with_a_fixed_seed_for_a_formula():
+    def model(size=1.0):
+        return {"cost": size * seeds_python()}
+
+    with pytest.warns(dl.DistlabWarning, match="counts as a formula"):
+        solution = dl.solve(model, vary="size", between=(0.1, 10), column="cost", target=1)
+    assert solution.value == pytest.approx(1 / random.Random(42).random(), rel=0.01)
+
+
+@pytest.mark.tier(1)
+def test_a_run_with_a_fixed_seed_can_be_explained():
+    def model(size=2.0):
+        return {"cost": size * makes_generator()}
+
+    assert "size=" in str(dl.run(model).explain())
 
 
 def test_a_fixed_seed_may_build_what_all_runs_share(seen):

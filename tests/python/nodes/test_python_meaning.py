@@ -4,6 +4,7 @@ import asyncio
 import collections
 import dataclasses
 import inspect
+import linecache
 import random
 import sys
 import warnings
@@ -12,6 +13,7 @@ import numpy as np
 import pytest
 
 import distlab as dl
+from distlab._base import code_transfer
 from distlab._nodes.enclosing import enclose
 from distlab._nodes.node_random import Random, SearchedRandom
 
@@ -135,11 +137,23 @@ def test_a_swarm_finds_a_task_that_fails_only_after_a_crash():
     assert found.broken == "no_exception" and "the books are wrong" in found.why
 
 
-@pytest.mark.parametrize("ending", ["timeout", "cancel", "result"])
+def test_a_timeout_that_a_task_raises_itself_is_an_error():
+    class Impatient(Audited):
+        async def audit(self):
+            raise TimeoutError("mine")
+
+    with pytest.raises(dl.NodeError, match="TimeoutError: mine"):
+        dl.Cluster([Impatient], duration=1).run()
+
+
+@pytest.mark.parametrize("ending", ["timeout", "gather", "cancel", "result"])
 def test_a_timeout_or_a_collected_exception_is_no_error_at_the_end(ending):
     class Holds(Audited):
         async def on_start(self):
-            work = self.call("lin-tso", "ts", timeout=1e-6) if ending == "timeout" else self.audit()
+            if ending == "gather":
+                work = self.gather(["lin-tso"], "ts", timeout=1e-6)
+            else:
+                work = self.call("lin-tso", "ts", timeout=1e-6) if ending == "timeout" else self.audit()
             self.task = self.create_task(work)
             await self.sleep(0.2)
             if ending == "cancel":
@@ -256,6 +270,101 @@ def test_a_main_loop_that_acts_on_initial_values_is_refused_at_its_restart(act):
     for kind in (Eager, enclose(Eager)):
         with pytest.raises(dl.NodeError, match=r"before its first wait.*self\.sleep\(0\).*on_restart"):
             dl.Cluster([kind], faults=CRASH).run()
+
+
+class Greets(Ticks):
+    async def on_start(self):
+        super().on_start()
+        self.period, self.name = 100, self.id
+        self.persist("period" if self.now < 1 else "name")
+        self.send("lin-tso", "ts")
+        while True:
+            await self.sleep(self.period)  # the same value as on disk
+            self.note(self.total)
+
+    def on_message(self, message):
+        pass
+
+
+class Gathers(Greets):
+    async def on_start(self):
+        self.counts, self.total = {}, 0
+        for node in self.node_ids:
+            self.counts[node] = 0
+        self.set_timer("tick", 1)
+        await self.gather(["lin-tso"], "ts")
+        self.note(self.total)
+
+
+class Follows(Greets):
+    async def on_start(self):
+        Ticks.on_start(self)
+        while True:
+            if self.id == "the leader":
+                self.send("lin-tso", "ts", total=self.total)
+            await self.sleep(100)
+
+
+@pytest.mark.parametrize("kind", [Greets, Gathers, Follows, enclose(Greets)])
+def test_a_main_loop_may_do_anything_else_before_its_first_wait(kind):
+    state = dl.Cluster([kind], faults=CRASH).run().nodes["n0"]
+    assert (state["counts"], state["total"]) == ({"n0": 14}, 14)
+
+
+CELL = """
+class Greeter(Greets):
+    async def on_start(self):
+        await super().on_start()
+"""
+
+
+def test_a_worker_gets_the_source_of_a_main_loop_in_a_notebook(monkeypatch):
+    monkeypatch.setitem(linecache.cache, "<cell>", (0, None, CELL.splitlines(keepends=True), "<cell>"))
+    names = {"__name__": "__main__", "Greets": Greets}
+    exec(compile(CELL, "<cell>", "exec"), names)  # noqa: S102
+    packed = code_transfer.pack(names["Greeter"].on_start.__code__)
+    del linecache.cache["<cell>"]
+    code_transfer.unpack(*packed)
+    assert dl.Cluster([names["Greeter"]], faults=CRASH).run().nodes["n0"]["total"] == 14
+
+
+class Copies(Ticks):
+    async def on_start(self):
+        super().on_start()
+        total = self.total
+        await self.sleep(0.1)
+        self.total = total
+
+
+class Counts(Ticks):
+    async def on_start(self):
+        super().on_start()
+        while True:
+            self.count()
+            await self.sleep(100)
+
+    def count(self):
+        self.total += 1
+
+
+class Announces(Greets):
+    async def on_start(self):
+        Ticks.on_start(self)
+        await self.announce()
+
+    async def announce(self):
+        for service in ["lin-tso"]:
+            await self.call(
+                service,
+                "ts",
+                total=self.total,
+            )
+
+
+@pytest.mark.parametrize("kind", [Copies, Counts, Announces])
+def test_a_main_loop_that_reads_an_initial_value_is_refused_at_its_restart(kind):
+    with pytest.raises(dl.NodeError, match=r"the persisted self\.(total|counts) before its first wait"):
+        dl.Cluster([kind], faults=CRASH).run()
 
 
 def test_a_task_that_sets_the_initial_values_is_refused_at_its_restart():
