@@ -59,7 +59,7 @@ int page_scene(void);
 /* For the request of a sweep: the parameters that apply at none of its points, with a space after each.
  * Lengths follow, as in page_lengths: those that `derive` gives the last point alone; or, in a request
  * without that line, those that it would change, with the values that they have without it.
- * A line with only a name is a default that a call in Python must state, since others would move it.
+ * A line NAME=TEXT is a default that a call in Python must state, since others would move it.
  * Returns the length of the answer, or -1 if no point is valid. */
 int page_unused(void);
 

@@ -143,6 +143,15 @@ static void read_request(survey *s, char *at)
     if (!has_axis && s->err.code == DLAB_OK) visit_point(s);
 }
 
+static void append_default(survey *s, int k, dlab_appender *to)
+{
+    char text[DLAB_ERROR_TEXT];
+    const dlab_field *field = &s->params.fields[k];
+    const dlab_pool pool = dlab_tables_pool(&s->tables);
+    if (dlab_field_format(field, s->row, &pool, text, sizeof text) > 0)
+        dlab_append(to, "\n%s=%s", s->params.names[k], text);
+}
+
 /* The reply's first line has the unused parameters. The others are described in page.h. */
 int page_unused(void)
 {
@@ -158,7 +167,7 @@ int page_unused(void)
     for (int k = 0; known && k < s->params.count; k++)
         if (s->must_name[k]) dlab_append(&to, "\n%s %.17g", s->params.names[k], s->lengths[k]);
     for (int k = 0; known && k < s->params.count; k++)
-        if (s->must_state[k] && s->applies[k]) dlab_append(&to, "\n%s", s->params.names[k]);
+        if (s->must_state[k] && s->applies[k]) append_default(s, k, &to);
     dlab_tables_free(&s->tables);
     free(s->row);
     free(s);

@@ -144,6 +144,16 @@ class Card {
     }
   }
 
+  /**
+   * The defaults that a call in Python must state to repeat this sweep.
+   * @param {Setting} setting
+   */
+  async listStated(setting) {
+    const core = await this.core;
+    const answer = await core?.ask("sweep", "unused", sweepRequest(setting, [])).catch(() => undefined);
+    return answer?.stated ?? {};
+  }
+
   async sweep() {
     const choice = JSON.stringify(this.chosen());
     if (choice === this.choice) return;
@@ -155,8 +165,10 @@ class Card {
     leadToPlayground({ ...setting.set, [x]: xs[this.task.x.at.indexOf(this.here())] });
     const rows = await this.simulate("sweep", setting);
     if (!rows) return;
+    const stated = await this.listStated(setting);
+    if (choice !== this.choice) return;
     this.rows = rows;
-    find(".python").textContent = pythonLine(setting);
+    find(".python").textContent = pythonLine({ ...setting, set: { ...setting.set, ...stated } });
     find(".charts").ariaBusy = "false";
     this.draw();
   }

@@ -23,7 +23,8 @@ const NO_FAILURES = 1e-9;
 /**
  * What worker.js answers. Each kind of request fills only its own members.
  * @typedef {{points: number, values: Float64Array, remark: string, took: number, rows: ArrayBuffer,
- *   count: number, bytes: ArrayBuffer, names: string[] | null, stated: string[], verdict: object,
+ *   count: number, bytes: ArrayBuffer, names: string[] | null, verdict: object,
+ *   stated: Record<string, string>,
  *   lengths: Record<string, string>, noScatter: boolean[], warnings?: string[], leftOut: number[],
  *   omissions: string[], pointLengths: Record<string, string>[]}} CoreAnswer
  */

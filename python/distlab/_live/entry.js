@@ -2,7 +2,6 @@
 
 import { labelParts } from "./numbers.js";
 
-/** @import {Setting} from "./core.js" */
 /** @import {Cell, Part, PartColumn} from "./topology.js" */
 /**
  * A parameter. Only numbers with a typical range have `low` and `high`.
@@ -113,13 +112,4 @@ export function findColumn(entry, name) {
   const find = (wanted) =>
     entry.columns.find((column) => (column.spellings ?? [column.name]).includes(wanted));
   return find(name) ?? find(`${name}_mean`);
-}
-
-/**
- * Return a setting that also sets these parameters, to their defaults.
- * @type {(entry: Entry, setting: Setting, names: string[]) => Setting}
- */
-export function withDefaults({ fields }, setting, names) {
-  const defaults = fields.filter(({ name }) => names.includes(name)).map(({ name, text }) => [name, text]);
-  return { ...setting, set: { ...setting.set, ...Object.fromEntries(defaults) } };
 }

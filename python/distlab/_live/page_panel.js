@@ -1,7 +1,6 @@
 /* A panel that simulates with the page's core, and shows a preview while a slow answer is pending. */
 
 import { Replaced, sweepRequest, table } from "./core.js";
-import { withDefaults } from "./entry.js";
 import { Panel } from "./panel.js";
 import { Preview, pointsOf, previewCurves, previewName } from "./preview.js";
 import { pythonLine } from "./results.js";
@@ -169,7 +168,7 @@ export class PagePanel extends Panel {
     if (this.outdated) return "";
     if (names) this.hide(names);
     this.showLengths(own.lengths);
-    this.showCode(withDefaults(this.entry, setting, stated));
+    this.showCode({ ...setting, set: { ...setting.set, ...stated } });
     if (this.view === "curve") return this.curveView(setting, texts);
     // A single run keeps these lengths, also if the reader adds faults to its scene.
     return this.settingView({ ...setting, set: { ...setting.set, ...own.lengths }, derives: false });

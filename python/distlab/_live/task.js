@@ -107,7 +107,7 @@ async function grade(core, entry, task, set) {
     const verdict = jointVerdict(task.goals.map((goal, c) => taskVerdict(entry, goal, row[c])));
     if (verdict === "undecided" && reps !== HIDDEN_REPS.at(-1)) continue;
     const { stated } = await core.ask("task", "unused", sweepRequest(setting, []));
-    return taskOutcome(entry, task.goals, row, withDefaults(entry, setting, stated));
+    return taskOutcome(entry, task.goals, row, { ...setting, set: { ...set, ...stated } });
   }
 }
 

@@ -20,7 +20,7 @@ const done = (count) => {
 /** Read the lines "NAME VALUE" that follow the first line of a text. */
 const readLengths = (lines) => {
   const pairs = lines.split("\n").map((line) => line.split(" "));
-  const lengths = pairs.slice(1).filter((words) => words.length === 2);
+  const lengths = pairs.slice(1).filter(([name]) => !name.includes("="));
   return Object.fromEntries(lengths.map(([name, value]) => [name, String(Number(value))]));
 };
 
@@ -58,9 +58,10 @@ const answers = {
    * and the defaults to state that page.h describes.
    */
   unused() {
-    if (core.page_unused() < 0) return { names: null, lengths: {}, stated: [] };
+    if (core.page_unused() < 0) return { names: null, lengths: {}, stated: {} };
     const [names, ...lines] = text().split("\n");
-    const stated = lines.filter((line) => !line.includes(" "));
+    const defaults = lines.map((line) => /^(\w+)=(.*)$/.exec(line)?.slice(1) ?? []);
+    const stated = Object.fromEntries(defaults.filter((pair) => pair.length > 0));
     return { names: names.split(" "), lengths: readLengths(text()), stated };
   },
   check() {

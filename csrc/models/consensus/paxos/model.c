@@ -487,7 +487,7 @@ const dlab_model dlab_consensus_paxos = {
     DLAB_DESCRIPTOR,
     .name = "consensus.paxos",
     .headline = "x=proposers:1:6 y=rounds by=backoff:exponential(1ms)|exponential(2ms)|exponential(10ms) "
-                "retry=eager reps=300",
+                "protocol=single nodes=None processing=None fsync=None ordering=none retry=eager reps=300",
     .failures = "violations 1-is_linearizable stuck livelock undecided 1-success_ratio",
     .essentials = "protocol proposers acceptors backoff delay loss",
     .conditions = conditions,
