@@ -238,8 +238,8 @@ def test_a_click_in_the_scene_is_simulated_by_the_core(reader):
 
 
 def test_watch_plays_the_setting_and_follows_the_controls(reader):
-    reader.opens("consensus.raft", {"duration": "3", "nodes": "3"}, view="watch")
-    for nodes in (3, 4):
+    reader.opens("consensus.raft", {"duration": "3", "nodes": "4"}, view="watch")
+    for nodes in (4, 5):
         run = dl.run("consensus.raft", duration=3, nodes=nodes)
         result = reader.value(f"{STAGE}.session.payload.outcome.result")
         known = {name: value for name, value in result.items() if value is not None}
