@@ -287,7 +287,7 @@ class Kind(NamedTuple):
 CHECKPOINT = Kind("a checkpoint or another database", (), rb"SQLite format 3\0")
 RESULT = Kind("a saved result", (".npz",), rb"(?s)PK\x03\x04.{26}header\.npy")
 NETCDF = Kind("a netCDF file", (".nc",), rb"\x89HDF")
-PAGE = Kind("a page", (".html", ".htm"), rb"(?i)<!doctype html")
+PAGE = Kind("a page", (".html", ".htm"), rb"(?i)<!doctype\s+html")
 HISTORY = Kind("a history", (".edn",), rb'\{[^\n]*(:process |"process" ?:)')
 JSON = Kind("a JSON file", (".json", ".jsonl"), rb'\{\s*"')
 NOTEBOOK = Kind("a notebook", (".ipynb",), rb'\{\s*"(cells|nbformat)"')

@@ -20,15 +20,11 @@ import stat
 import sys
 import threading
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextvars import ContextVar
-from typing import Any, ParamSpec, TypeVar
-
-from distlab._base.held_files import open_keeping_locks
+from typing import Any
 
 Stamps = dict[str, str]  # by the name of the file
-Arguments = ParamSpec("Arguments")
-Result = TypeVar("Result")
 
 SESSION_BEGAN = time.time()  # the first call of a model imports this module
 HASHED_BYTES_MAX = 1 << 24  # each block of rows hashes its files anew
@@ -48,22 +44,6 @@ _OWN_FOLDERS = (os.path.dirname(os.__file__) + os.sep, os.path.dirname(os.path.d
 
 # The stamps of the running public call, if it has a checkpoint.
 collected: ContextVar[Stamps | None] = ContextVar("collected", default=None)
-
-
-def collects_files(function: Callable[Arguments, Result]) -> Callable[Arguments, Result]:
-    """Decorate a function with the argument `checkpoint`. The sweeps of a study share its stamps."""
-
-    @functools.wraps(function)
-    def call(*args: Arguments.args, **kwargs: Arguments.kwargs) -> Result:
-        if kwargs.get("checkpoint") is None or collected.get() is not None:
-            return function(*args, **kwargs)
-        token = collected.set({})
-        try:
-            return function(*args, **kwargs)
-        finally:
-            collected.reset(token)
-
-    return call
 
 
 def merge(stamps: Stamps, more: Stamps) -> None:
@@ -105,6 +85,8 @@ def _make_stamp(path: str, may_read: bool) -> str:
             return short_hash(ascii(sorted(name for name in os.listdir(path) if not _IGNORED.search(name))))
         if not (may_read and stat.S_ISREG(status.st_mode)) or status.st_size > HASHED_BYTES_MAX:
             return f"{BY_TIME}{status.st_size} {status.st_mtime_ns}"
+        from distlab._base.held_files import open_keeping_locks  # only a checkpoint needs it
+
         with open_keeping_locks(path) as file:
             return short_hash(file.read())
     except (OSError, ValueError):

@@ -1,4 +1,4 @@
-"""A decorator that extends an error about one unknown name with the call's other unknown names."""
+"""Decorators for what concerns a public call as a whole: its unknown names, and the files that it reads."""
 
 from __future__ import annotations
 
@@ -10,6 +10,25 @@ from distlab._base.checks import RESERVED
 from distlab._inputs.model import Model
 
 _Function = TypeVar("_Function", bound=Callable[..., Any])
+
+
+def collects_files(function: _Function) -> _Function:
+    """Decorate a function with the argument `checkpoint`. The sweeps of a study share its files' stamps."""
+
+    @functools.wraps(function)
+    def call(*args: Any, **keywords: Any) -> Any:
+        if keywords.get("checkpoint") is None:
+            return function(*args, **keywords)
+        from distlab._base.opened_files import collected
+
+        stamps = collected.get()
+        token = collected.set({} if stamps is None else stamps)
+        try:
+            return function(*args, **keywords)
+        finally:
+            collected.reset(token)
+
+    return cast("_Function", call)
 
 
 def names_all_unknown(*options: str) -> Callable[[_Function], _Function]:

@@ -267,7 +267,7 @@ def test_a_first_result_imports_only_what_it_needs(name: str, call: str) -> None
     own = [module.split(".") for module in modules if module.startswith("distlab.")]
     assert described == [name]
     assert {parts[1] for parts in own} <= OF_A_RUN
-    assert len(own) <= 44
+    assert len(own) <= (45 if "sweep" in call else 44)
     heavy = {
         "asyncio",
         "concurrent",

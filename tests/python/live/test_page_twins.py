@@ -165,6 +165,14 @@ def test_transactions_have_the_same_verdict_anomalies_and_cycle(tmp_path):
         assert re.findall(r'width="2"/><text [^>]*>([^<]*)', drawn) == [edge.label for edge in edges]
 
 
+def list_damaged_lines(text):
+    """Python refuses a misnamed result. The page names the same line, and lets no check pass."""
+    try:
+        return list(reading.core_of(text, None, None, "auto")[2].left_out)
+    except ValueError as error:
+        return [int(re.search(r"line (\d+): the key of the result", str(error))[1])]
+
+
 @pytest.mark.filterwarnings("ignore:.*left out")
 def test_the_same_lines_are_left_out():
     replies = ["0 :ok :read 1", "0 :ok", "x :ok :read 1", "0 :OK :read 1", "0 :done :read 1", "0 ok read 1"]
@@ -174,7 +182,7 @@ def test_the_same_lines_are_left_out():
         call = {"process": 0, "type": "invoke", "f": "read"}
         texts.append(f"{json.dumps(call)}\n{json.dumps(call | {'type': 'ok', key: 1})}\n")
         texts.append(f"{{:process 0 :type :invoke :f :read}}\n{{:process 0 :type :ok :f :read :{key} 1}}\n")
-    wanted = [list(reading.core_of(text, None, None, "auto")[2].left_out) for text in texts]
+    wanted = list(map(list_damaged_lines, texts))
     assert on_page(["damaged"], "(text) => linesLeftOut(text)", texts) == wanted
     assert [2] in wanted and [] in wanted
 

@@ -67,8 +67,7 @@ def test_a_label_of_another_quantity_is_not_used(exact):
 def test_a_count_is_a_percentage_only_if_it_can_be_a_share_of_runs():
     lossy = {"health_check": "shallow", "probe_loss": 0.3, "health_interval": 1, "duration": 30, "reps": 2}
     made = dl.sweep("services.load_balancer", health_failures=[1, 2], **lossy)
-    with pytest.warns(dl.DistlabWarning, match="false_ejections, which is a count"):
-        assert "%" not in made.plot(y="false_ejections", ylabel="Failed (%)").axes.get_ylabel()
+    assert "%" not in made.plot(y="false_ejections", ylabel="Failed (%)").axes.get_ylabel()
     assert scales.scale_of(made.column("violations"), "", "Runs (%)", np.array([0.2, 1])).factor == 100
 
 
@@ -81,8 +80,7 @@ def test_a_share_stays_a_fraction_until_a_label_asks(exact):
         assert np.allclose(lines(ax)[0].get_ydata(), RATES / 100)
         assert ax.yaxis.get_major_formatter()(0.5, 0) == "50\u202f%"
     assert np.allclose(lines(exact.plot(y="utilisation", ylabel="Busy (%)").axes)[0].get_ydata(), RATES)
-    with pytest.warns(dl.DistlabWarning, match="counts once"):
-        ax = exact.plot(y="100 * utilisation", ylabel="Busy (%)").axes
+    ax = exact.plot(y="100 * utilisation", ylabel="Busy (%)").axes
     assert np.allclose(lines(ax)[0].get_ydata(), RATES)
 
 

@@ -54,10 +54,10 @@ def test_noise_is_not_a_movement():
     same = dl.axis("copy", [1, 2, 3, 4], lambda _: {"arrival_rate": 50})
     sweeps = [dl.sweep(STATION, same, jobs=1000, reps=10, crn=False, seed=seed) for seed in range(10)]
     assert all(default_column(s, "copy").idle for s in sweeps)
-    with pytest.warns(dl.DistlabWarning, match="copy moves no result beyond the noise") as said:
-        picture = sweeps[0].plot()
+    picture = sweeps[0].plot()
     example = dl.queueing.station.example
-    assert example in str(said[0].message) and picture.clashes() == []
+    assert "copy moves no result beyond the noise" in " ".join(picture.axes.texts[-1].get_text().split())
+    assert picture.clashes() == []
     assert example.replace(" ", "") in "".join(picture.axes.texts[-1].get_text().split())
 
 

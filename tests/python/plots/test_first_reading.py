@@ -23,7 +23,8 @@ def test_a_standstill_leads_the_title():
     """A deadlock lasts until the product's timeout: 3 s in one, and no time at all in the other."""
     assert title(dl.run(dl.preset("oracle_read_committed")).plot()).startswith("Nothing completes for 2.8 s")
     flowing = dl.run(dl.preset("mysql_read_committed")).plot()
-    assert "completes" not in title(flowing) and "grey: the last 3 % of the work" in footnote(flowing)
+    assert "completes" not in title(flowing)
+    assert "grey" not in footnote(flowing), "the series ends before the clients run out of work"
 
 
 def test_a_few_events_are_told_and_not_drawn_as_a_curve():

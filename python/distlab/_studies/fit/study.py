@@ -12,10 +12,9 @@ import numpy as np
 from distlab import _core
 from distlab._base.aliases import Array
 from distlab._base.checks import DEFAULT_SEED, integer, short
-from distlab._base.opened_files import collects_files
 from distlab._diagnostics.studies import keeps_warnings
 from distlab._engine.sweep import fast_limited
-from distlab._inputs.whole_call import names_all_unknown
+from distlab._inputs.whole_call import collects_files, names_all_unknown
 from distlab._studies.fit import generator, held_out, overload, reading
 from distlab._studies.fit.observations import Observations
 from distlab._studies.fit.problem import REPS, REPS_MIN, Problem

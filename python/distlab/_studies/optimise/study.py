@@ -9,10 +9,9 @@ from typing import Any, overload
 from distlab import _core
 from distlab._base.checks import DEFAULT_SEED, integer, need
 from distlab._base.notices import Notice
-from distlab._base.opened_files import collects_files
 from distlab._diagnostics.studies import keeps_warnings, pass_on
 from distlab._engine.sweep import fast_limited
-from distlab._inputs.whole_call import names_all_unknown
+from distlab._inputs.whole_call import collects_files, names_all_unknown
 from distlab._studies.optimise.cost import Cost, Formula
 from distlab._studies.optimise.decide import Decision
 from distlab._studies.optimise.front import ParetoFront, pareto_front

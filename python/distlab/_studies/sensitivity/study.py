@@ -11,10 +11,9 @@ import numpy as np
 from distlab import _core
 from distlab._base.aliases import FilePath
 from distlab._base.checks import DEFAULT_SEED, integer, need, one_of
-from distlab._base.opened_files import collects_files
 from distlab._diagnostics.studies import keeps_warnings
 from distlab._engine.sweep import fast_limited
-from distlab._inputs.whole_call import names_all_unknown
+from distlab._inputs.whole_call import collects_files, names_all_unknown
 from distlab._outputs import unanswered
 from distlab._studies.sensitivity import design as designs
 from distlab._studies.sensitivity import length, scales

@@ -17,7 +17,6 @@ from distlab._base.aliases import Array, Axes, Quantity
 from distlab._base.checks import DEFAULT_SEED, naming, real, short, warn
 from distlab._base.descriptors import Field
 from distlab._base.notices import Notice
-from distlab._base.opened_files import collects_files
 from distlab._diagnostics.collect import refuse_idle
 from distlab._diagnostics.studies import HasWarnings, keeps_warnings, pass_on
 from distlab._engine.run import run
@@ -26,7 +25,7 @@ from distlab._inputs import params as _params
 from distlab._inputs.call import find_with, resolve
 from distlab._inputs.mechanisms import find_shared_switches
 from distlab._inputs.model import Model
-from distlab._inputs.whole_call import names_all_unknown
+from distlab._inputs.whole_call import collects_files, names_all_unknown
 from distlab._outputs import named, omitted, unanswered
 from distlab._studies.solve import limits, report, span
 from distlab._studies.solve.line import Line

@@ -12,12 +12,11 @@ from distlab import _core
 from distlab._base.aliases import Array
 from distlab._base.checks import DEFAULT_SEED, GIB, check_seed, integer, need, one_of, warn
 from distlab._base.notices import Notice
-from distlab._base.opened_files import collects_files
 from distlab._diagnostics.studies import FAILED_RUNS, keeps_warnings, pass_on
 from distlab._engine.sweep import REPS_MOST, fast_limited, sweep
 from distlab._inputs.design import POINTS_MAX, Axis
 from distlab._inputs.of_preset import treating_as_untouched
-from distlab._inputs.whole_call import names_all_unknown
+from distlab._inputs.whole_call import collects_files, names_all_unknown
 from distlab._outputs.results import Sweep
 from distlab._outputs.varied import POINT, SAMPLERS
 from distlab._studies.space import cautions
