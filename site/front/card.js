@@ -167,6 +167,7 @@ class Card {
     if (!rows) return;
     const stated = await this.listStated(setting);
     if (choice !== this.choice) return;
+    leadToPlayground(stated);
     this.rows = rows;
     find(".python").textContent = pythonLine({ ...setting, set: { ...setting.set, ...stated } });
     find(".charts").ariaBusy = "false";

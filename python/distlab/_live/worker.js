@@ -24,6 +24,13 @@ const readLengths = (lines) => {
   return Object.fromEntries(lengths.map(([name, value]) => [name, String(Number(value))]));
 };
 
+/** Read the lines "NAME=TEXT". A number gets its shortest spelling. */
+const readDefaults = (lines) => {
+  const pairs = lines.map((line) => /^(\w+)=(.*)$/.exec(line)).filter((match) => match !== null);
+  const shorten = (value) => (Number.isFinite(Number(value)) ? String(Number(value)) : value);
+  return Object.fromEntries(pairs.map(([, name, value]) => [name, shorten(value)]));
+};
+
 const answers = {
   /** Four numbers for each point and column: mean, both ends of its interval, closed form. */
   sweep({ columns }) {
@@ -60,9 +67,7 @@ const answers = {
   unused() {
     if (core.page_unused() < 0) return { names: null, lengths: {}, stated: {} };
     const [names, ...lines] = text().split("\n");
-    const defaults = lines.map((line) => /^(\w+)=(.*)$/.exec(line)?.slice(1) ?? []);
-    const stated = Object.fromEntries(defaults.filter((pair) => pair.length > 0));
-    return { names: names.split(" "), lengths: readLengths(text()), stated };
+    return { names: names.split(" "), lengths: readLengths(text()), stated: readDefaults(lines) };
   },
   check() {
     done(core.page_check());

@@ -251,7 +251,7 @@ def test_the_names_in_a_folder():
 
 def test_a_large_file_is_not_read(monkeypatch):
     monkeypatch.setattr(opened_files, "HASHED_BYTES_MAX", 1)
-    monkeypatch.setattr(opened_files, "open_keeping_locks", None)
+    monkeypatch.setattr("distlab._base.held_files.open_keeping_locks", None)
     stamp = stamps_of(read_text)["prices.txt"]
     assert not opened_files.has_changed("prices.txt", stamp)
     os.utime("prices.txt", (0, 0))
