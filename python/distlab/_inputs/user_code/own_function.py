@@ -148,7 +148,7 @@ class Function(Code):
         elif not self.found.is_exact:
             results, _ = self.call(point, key)
             if self.found.seeded:
-                self._watch_generators(point, key)
+                self._monitor_generators(point, key)
             yield results if self.found.left_out == _NO_KEYS else self._select(results)
         else:
             results, run_draws = self.call(point, 0)
@@ -159,7 +159,7 @@ class Function(Code):
                 )
             yield self._select(results)
 
-    def _watch_generators(self, point: Point, key: int) -> None:
+    def _monitor_generators(self, point: Point, key: int) -> None:
         """Compare the global generators with those after the last run at this point, to find a fixed seed."""
         identity, next_numbers = point.identify(), _peek()
         last_key, last_numbers = self._latest.get(identity, (key, next_numbers))
