@@ -118,7 +118,7 @@ def learn(model: OwnModel, rows: Iterable[Row], pairs: Iterable[Pair] | None) ->
         except ValueError as refusal:
             failures.append(refusal)
             continue
-        outcome = _keep(model, code, row).outcome
+        outcome = _call_once(model, code, row).outcome
         if not isinstance(outcome, Exception):
             break
         failures.append(outcome)
@@ -132,7 +132,7 @@ def learn(model: OwnModel, rows: Iterable[Row], pairs: Iterable[Pair] | None) ->
         code.found = code.found._replace(is_exact=True)
         sentence = (
             f"{code.title} has a fixed seed, so it counts as a formula and gets no interval. To repeat it "
-            f"with other numbers, give it a parameter `seed` and use that in its place{_name_places(code)}"
+            f"with other numbers, give it a parameter `seed` and use that in its place{_quote_seeds(code)}"
         )
         warn(notices.about_own_code(code.title, sentence))
     definition = model.definition.copy()
@@ -143,7 +143,7 @@ def learn(model: OwnModel, rows: Iterable[Row], pairs: Iterable[Pair] | None) ->
     return learned
 
 
-def _keep(model: OwnModel, code: Function, row: Row) -> Kept:
+def _call_once(model: OwnModel, code: Function, row: Row) -> Kept:
     """Call a row unless it is kept already, and keep it. The first that succeeds gives the findings."""
     point = code.at(model, row.parameters, row.pool)
     identity = (point.identify(), row.key)
@@ -247,7 +247,7 @@ def check_repetitions(job: Job, code: Function) -> None:
     if _has_fixed_seed(cast("OwnModel", job.model), code, pairs):
         raise FunctionError(
             f"{code.title} has a fixed seed, so all repetitions would be equal. Give it a parameter `seed` "
-            f"and use that in its place, or ask for one run with reps=1{_name_places(code)}"
+            f"and use that in its place, or ask for one run with reps=1{_quote_seeds(code)}"
         )
 
 
@@ -265,10 +265,10 @@ def _has_fixed_seed(model: OwnModel, code: Function, pairs: Iterable[Pair]) -> b
             _core.check(model.key, pair[0].parameters.reshape(1), pair[0].pool)
         except ValueError:
             continue
-        first = _keep(model, code, pair[0])
+        first = _call_once(model, code, pair[0])
         if isinstance(first.outcome, Exception):
             continue
-        second = _keep(model, code, pair[1])
+        second = _call_once(model, code, pair[1])
         is_fixed = not (
             may_use_generator
             or first.has_drawn
@@ -294,11 +294,12 @@ def warn_of_reseeding(code: Function, first: Mapping[str, float], second: Mappin
     calls = " and ".join(f"{name}.seed" for name in reseeded)
     sentence = (
         f"{code.title} calls {calls}, so all repetitions draw the same numbers there. Remove that call, "
-        f"since distlab seeds each run{_name_places(code)}"
+        f"since distlab seeds each run{_quote_seeds(code)}"
     )
     code.found = code.found._replace(seeded=())
     warn(notices.about_own_code(code.title, sentence))
 
 
-def _name_places(code: Function) -> str:
+def _quote_seeds(code: Function) -> str:
+    """Return the first places that may fix a seed, each on a line of its own, to end a message."""
     return "".join(f"\n  {place}" for place in code.found.seeded[:3])

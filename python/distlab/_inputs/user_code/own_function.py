@@ -132,10 +132,10 @@ class Function(Code):
     @staticmethod
     def peek_used(key: int) -> dict[str, float]:
         """Return the next number of each global generator from which the run with this key has drawn."""
-        next_numbers = _peek()
+        next_numbers = _draw_next_numbers()
         if key:
             _seed_global_generators(key)
-        unused = _peek() if key else _UNUSED
+        unused = _draw_next_numbers() if key else _UNUSED
         return {name: number for name, number in next_numbers.items() if number != unused[name]}
 
     def row(self, point: Point, key: int) -> Generator[Any, None, None]:
@@ -161,7 +161,7 @@ class Function(Code):
 
     def _monitor_generators(self, point: Point, key: int) -> None:
         """Compare the global generators with those after the last run at this point, to find a fixed seed."""
-        identity, next_numbers = point.identify(), _peek()
+        identity, next_numbers = point.identify(), _draw_next_numbers()
         last_key, last_numbers = self._latest.get(identity, (key, next_numbers))
         self._latest[identity] = key, next_numbers
         if last_key != key:
@@ -219,11 +219,12 @@ def _seed_global_generators(key: int) -> None:
     np.random.seed(key & 0xFFFFFFFF)
 
 
-def _peek() -> dict[str, float]:
+def _draw_next_numbers() -> dict[str, float]:
+    """Draw one number from each global generator. Equal numbers show that the states were equal."""
     return {"random": random.random(), "numpy.random": np.random.random()}
 
 
-# What `_peek` gives after a run with the key 0 that has drawn nothing.
+# What `_draw_next_numbers` gives after a run with the key 0 that has drawn nothing.
 _UNUSED = {"random": random.Random(MODULE_OFFSET).random(), "numpy.random": np.random.RandomState(0).random()}
 
 
