@@ -4,8 +4,8 @@
 #include <distlab/core.h>
 
 /* Kinds of output that only a simulated world carries out. The time of work is in `least`. */
-#define DLAB_WORK ((dlab_output_kind)(DLAB_CRASH + 1))
-#define DLAB_SYNC_FILE ((dlab_output_kind)(DLAB_CRASH + 2))
+#define DLAB_WORK ((dlab_output_kind)(DLAB_EXECUTE + 1))
+#define DLAB_SYNC_FILE ((dlab_output_kind)(DLAB_EXECUTE + 2))
 
 /* The node is busy for this time, which a fault `slow` multiplies. What follows in the same list, and the
  * node's next input, wait as they do for a write: `waits_for_disk` is set meanwhile. */

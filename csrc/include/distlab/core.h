@@ -68,8 +68,10 @@ typedef enum dlab_output_kind {
     DLAB_APPLY,        /* message.kind, a, b: something is decided, in this order, at this node */
     DLAB_REPLY,        /* ticket, message.kind, a, b, body: the answer to a REQUEST */
     DLAB_NOTE,         /* message.kind, a, b: a remark for the trace */
-    DLAB_CRASH         /* the node's process dies here: what follows in the list is not carried out; it starts
+    DLAB_CRASH,        /* the node's process dies here: what follows in the list is not carried out; it starts
                           again after least .. most ns of true time (most < 0: never), its disk kept */
+    DLAB_EXECUTE       /* work for the machine's workers: `offset` reads and `length` writes. Unless `async`,
+                          the next output is a SEND that waits for this work. The node goes on */
 } dlab_output_kind;
 
 typedef struct dlab_output {
@@ -89,6 +91,7 @@ typedef struct dlab_outputs {
     unsigned char *bytes;
     uint32_t count, count_max, bytes_used, bytes_max;
     bool overflow;
+    bool counts_work;         /* the machine has workers, so dlab_execute is not ignored */
     struct dlab_scene *scene; /* for what only the step knows, such as a reason; NULL: nobody records */
     int64_t scene_time;       /* ns of true time, for nothing but that recording */
 } dlab_outputs;
@@ -287,6 +290,21 @@ static inline void dlab_reply(dlab_outputs *out, uint64_t ticket, unsigned kind,
     dlab_output *o = dlab_put(out, DLAB_REPLY);
     o->ticket = ticket;
     dlab_put_message(out, o, kind, a, b, NULL, 0);
+}
+
+/* The store executes reads and writes, which cost the test bed's read_work and write_work. If `answers`, the
+ * next output must be the message that answers them. These outputs do not count towards `outputs_max`. */
+static inline void dlab_execute(dlab_outputs *out, uint32_t reads, uint32_t writes, bool answers)
+{
+    if (!out->counts_work) return;
+    dlab_output *o = out->count > 0 ? &out->at[out->count - 1] : NULL;
+    if (o == NULL || o->kind != DLAB_EXECUTE || answers) {
+        o = dlab_put(out, DLAB_EXECUTE);
+        o->offset = o->length = 0;
+    }
+    o->offset += reads;
+    o->length += writes;
+    o->async = !answers;
 }
 
 /* A note for the trace. */
