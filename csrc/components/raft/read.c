@@ -178,6 +178,7 @@ static bool can_read_at(const raft *r, uint32_t index)
 
 static void answer_read(raft *r, const dlab_raft_read *read)
 {
+    dlab_execute(r->out, 1, 0, true);
     dlab_raft_answer_with_value(r, read->client, read->sequence,
                                 dlab_raft_read_register(r, DLAB_RAFT_KEY(read)));
 }

@@ -32,18 +32,28 @@ static uint32_t execute(raft *r, const dlab_raft_entry *e, uint64_t *value)
     return DLAB_RAFT_RESULT_OK;
 }
 
+/* A read costs work only where it is answered. The answer to a repeated write has none, but must not overtake
+ * the work of the first. */
+static __attribute__((noinline)) void mark_work(raft *r, const dlab_raft_entry *e, bool is_new, bool answers)
+{
+    const bool reads = e->kind == DLAB_RAFT_OP_READ, writes = is_new && !reads;
+    if (answers || writes) dlab_execute(r->out, reads, writes, answers);
+}
+
 /* "The state machine tracks the latest serial number processed for each client, along with the associated
  * response. If it receives a command whose serial number has already been executed, it responds immediately
  * without re-executing the request" (section 8). */
 static void apply_command(raft *r, const dlab_raft_entry *e)
 {
     dlab_raft_session *s = &sessions(r)[e->client - r->c->servers];
-    if (e->sequence > s->sequence || raft_has_bug(r, DLAB_RAFT_BUG_NO_SESSION)) {
+    const bool is_new = e->sequence > s->sequence || raft_has_bug(r, DLAB_RAFT_BUG_NO_SESSION);
+    if (is_new) {
         s->result = execute(r, e, &s->value);
         s->sequence = e->sequence;
         dlab_apply(r->out, e->kind, e->index, dlab_raft_command_id(e->client, e->sequence));
     }
     const bool answers = e->via != 0 ? e->via == r->me + 1 : raft_leads(r) || r->c->service != NULL;
+    if (r->out->counts_work) mark_work(r, e, is_new, answers && e->sequence == s->sequence);
     if (!answers || e->sequence != s->sequence) return;
     if (r->c->replies_carry_values && e->kind == DLAB_RAFT_OP_READ)
         dlab_raft_answer_with_value(r, e->client, e->sequence, s->value);

@@ -71,8 +71,7 @@ static void step(const dlab_core *core, uint32_t node, void *state, const dlab_i
     int code = DLAB_OK;
     if (node >= hosted->servers && node < hosted->servers + hosted->clients)
         code = dlab_hosted_store_client_step(hosted, node, state, in, out);
-    else if (node < hosted->servers && hosted->store->disks != NULL)
-        code = dlab_hosted_store_server_step(hosted, node, state, in, out);
+    else if (node < hosted->servers) code = dlab_hosted_store_server_step(hosted, node, state, in, out);
     else hosted->store->cluster.step(core, node, state, in, out);
     if (dlab_hosted_propagate(hosted, code) != DLAB_OK) out->count = 0;
 }

@@ -23,23 +23,6 @@ uint64_t dlab_hosted_pending_writes(const dlab_hosted *hosted)
     return disk->issued - disk->durable;
 }
 
-/* Count the written values in a message that this incarnation of the server has not yet seen. */
-static int count_new_values(dlab_hosted *hosted, uint32_t node, const dlab_message *message)
-{
-    /* Each incarnation of each server is a separate owner, so a value is new again after a restart. */
-    const uint32_t incarnation = hosted->run->trial.world.nodes[node].lives * hosted->servers + node;
-    const char *text = dlab_hosted_bytes(hosted, payload_key(message)).at;
-    while (text != NULL && (text = dlab_hosted_store_find_value(text)) != NULL) {
-        dlab_piece *value =
-            dlab_pieces_keep(&hosted->store->values, incarnation, text, STORE_VALUE_DIGITS, &hosted->err);
-        if (value == NULL) return hosted->err.code;
-        hosted->store->disks[node].new_values += value->remark == 0;
-        value->remark = 1;
-        text += STORE_VALUE_DIGITS;
-    }
-    return DLAB_OK;
-}
-
 /* Make a write asynchronous, with the size of the values that are new since the last write. */
 static void join_group(const dlab_hosted *hosted, store_disk *disk, dlab_output *write)
 {
@@ -102,8 +85,8 @@ static void release_outputs(store_disk *disk, dlab_outputs *out)
     }
 }
 
-int dlab_hosted_store_server_step(dlab_hosted *hosted, uint32_t node, void *state, const dlab_input *in,
-                                  dlab_outputs *out)
+int dlab_hosted_store_disk_step(dlab_hosted *hosted, uint32_t node, void *state, const dlab_input *in,
+                                dlab_outputs *out)
 {
     store_disk *disk = &hosted->store->disks[node];
     const bool has_synced = in->kind == DLAB_ON_PERSISTED && in->status == DLAB_DISK_OK;
@@ -116,7 +99,6 @@ int dlab_hosted_store_server_step(dlab_hosted *hosted, uint32_t node, void *stat
         disk->issued = disk->durable = disk->new_values = 0;
         disk->held.count = 0;
     }
-    if (in->kind == DLAB_ON_MESSAGE && count_new_values(hosted, node, in->message)) return hosted->err.code;
     hosted->store->cluster.step(&hosted->core, node, state, in, out);
     return hosted->err.code != DLAB_OK ? hosted->err.code : hold_outputs(hosted, disk, out);
 }

@@ -52,9 +52,13 @@ int dlab_hosted_store_client_step(dlab_hosted *hosted, uint32_t node, dlab_clien
 /* store_values.c: the digits of the first written value in a text, or NULL. */
 const char *dlab_hosted_store_find_value(const char *text);
 
-/* store_disk.c: take a step of a server that commits in groups. */
+/* store_work.c: take a step of a server, and mark its work. */
 int dlab_hosted_store_server_step(dlab_hosted *hosted, uint32_t node, void *state, const dlab_input *in,
                                   dlab_outputs *out);
+
+/* store_disk.c: take a step of a server that commits in groups. */
+int dlab_hosted_store_disk_step(dlab_hosted *hosted, uint32_t node, void *state, const dlab_input *in,
+                                dlab_outputs *out);
 /* It counts the values in the servers' writes. */
 extern const dlab_replica_probe dlab_hosted_store_probe;
 

@@ -293,7 +293,8 @@ static void take_accepted(const log_step_context *step, const dlab_message *mess
         dlab_apply(step->out, DLAB_PAXOS_APPLIED, entry->index,
                    dlab_fingerprint56(entry->kind, identity, sizeof identity));
         /* The output's ticket carries the written value; see paxos_applied_write. */
-        step->out->at[step->out->count - 1].ticket = dlab_paxos_log_execute(step);
+        dlab_output *applied = &step->out->at[step->out->count - 1];
+        applied->ticket = dlab_paxos_log_execute(step);
         if (entry->kind != 0) answer_from_session(step, entry->client, entry->sequence, entry->kind);
         live->stalled_rounds = 0;
     }

@@ -4,11 +4,22 @@
 
 /* --- Registers and sessions */
 
+/* A read costs work where it is answered. A write has just been marked, unless it is repeated: then its answer
+ * has no work, but must not overtake that of the first. */
+static void wait_for_work(dlab_outputs *out, unsigned kind)
+{
+    const bool reads = kind == DLAB_CLIENT_READ;
+    if (!reads && out->count > 0 && out->at[out->count - 1].kind == DLAB_EXECUTE)
+        out->at[out->count - 1].async = false;
+    else dlab_execute(out, reads, 0, true);
+}
+
 void dlab_paxos_log_answer(const log_step_context *step, uint32_t client, uint32_t sequence, unsigned kind,
                            unsigned status, uint64_t value)
 {
     /* Only a leader gives results. */
     DLAB_ASSERT(status == LOG_NOT_LEADER || step->live->phase == PAXOS_DONE);
+    if (step->out->counts_work && status != LOG_NOT_LEADER) wait_for_work(step->out, kind);
     const log_command body = { .status = (uint8_t)status, .key = (uint16_t)step->live->leader };
     dlab_message *result =
         dlab_send(step->out, client, DLAB_PAXOS_RESULT, sequence, value, &body, sizeof body);
@@ -27,6 +38,7 @@ uint32_t dlab_paxos_log_execute(const log_step_context *step)
     paxos_register *target = &log_registers(step)[PAXOS_KEY(entry)];
     const bool fails = entry->kind == DLAB_CLIENT_CAS && target->value != paxos_expected(entry->value);
     const bool writes = entry->kind != DLAB_CLIENT_READ && !fails;
+    if (entry->kind != DLAB_CLIENT_READ) dlab_execute(step->out, 0, 1, false);
     if (writes) *target = (paxos_register){ (uint32_t)paxos_written(entry->value), entry->index };
     *log_session(step, entry->client) =
         (paxos_session){ target->value, entry->index, entry->sequence, fails };

@@ -235,7 +235,10 @@ static inline void dlab_leader_follower_store_make_visible(const step_context *s
     /* Entries become visible in log order, so the data always reflects a prefix of the log. */
     DLAB_ASSERT(position == step->live->applied + 1 && position <= step->live->end);
     const leader_follower_entry *entry = &step->log[position];
-    if (leader_follower_has_key(entry)) leader_follower_keys(step)[leader_follower_key(entry)] = position;
+    if (leader_follower_has_key(entry)) {
+        leader_follower_keys(step)[leader_follower_key(entry)] = position;
+        dlab_execute(step->out, 0, 1, false);
+    }
     step->live->applied = position;
     if (step->live->started < position) step->live->started = position;
 }

@@ -1,5 +1,6 @@
 /* See leader_follower_store.h. What a leader does: it takes writes, ships its log, and acknowledges writes
  * when enough followers have confirmed them. */
+#include "engine/protocol/answer_work.h"
 #include "models/replication/leader_follower_store/internal.h"
 
 static uint32_t min_position(uint32_t a, uint32_t b) { return a < b ? a : b; }
@@ -346,6 +347,7 @@ static inline void reply_written(const step_context *step, const leader_follower
                                             .epoch = step->hard->epoch,
                                             .leader = step->node + 1,
                                             .entry_epoch = entry->epoch };
+    dlab_answer_after_work(step->out);
     dlab_send(step->out, write->node, DLAB_LEADER_FOLLOWER_STORE_WRITTEN, entry->value, write->position,
               &header, sizeof header);
 }

@@ -53,6 +53,7 @@ static inline void answer_read(const step_context *step, const leader_follower_w
                                             .leader = step->live->leader,
                                             .entry_epoch = written ? entry->epoch : 0,
                                             .applied = step->store->in_search ? 0 : step->live->applied };
+    dlab_execute(step->out, 1, 0, true);
     dlab_send(step->out, read->node, DLAB_LEADER_FOLLOWER_STORE_VALUE, written ? entry->value : 0, position,
               &header, sizeof header);
 }

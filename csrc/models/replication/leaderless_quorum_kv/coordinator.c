@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "components/quorum_sets/quorum_rule.h"
+#include "engine/protocol/answer_work.h"
 #include "engine/protocol/server_choice.h"
 #include "models/replication/leaderless_quorum_kv/latencies.h"
 
@@ -111,6 +112,8 @@ static void serve_itself(const step_context *step, uint32_t client, uint32_t loc
     const leaderless_header header = { .client = client, .sequence = op->sequence, .key = op->key };
     const uint32_t phase = op->phase;
     if (local == 0 || (!is_query(phase) && leaderless_drop_if_behind(step))) return;
+    if (is_query(phase)) dlab_execute(step->out, 1, 0, false);
+    else leaderless_mark_write(step, op->key, leaderless_best(op), op->value == 0);
     for (uint32_t remaining = local; remaining != 0 && !is_query(phase); remaining &= remaining - 1) {
         const uint32_t slot = (uint32_t)__builtin_ctz(remaining);
         if (slot == own_slot(step, op->key))
@@ -227,6 +230,13 @@ static void write_at(const step_context *step, uint32_t client, int64_t time)
 
 /* --- Replies */
 
+/* Is the coordinator's own copy among those that have answered? */
+static bool counts_itself(const step_context *step, const leaderless_operation *op)
+{
+    const uint32_t slot = own_slot(step, op->key);
+    return slot < step->p->n && (op->answered & leaderless_bit(slot)) != 0;
+}
+
 static void reply_to_client(const step_context *step, uint32_t client, bool refused)
 {
     const dlab_leaderless_quorum_kv *store = step->c;
@@ -258,6 +268,7 @@ static void reply_to_client(const step_context *step, uint32_t client, bool refu
         dlab_client_reply(&store->clients, step->client, &own_result, step->out);
         return;
     }
+    if (step->out->counts_work && !refused && counts_itself(step, op)) dlab_answer_after_work(step->out);
     memcpy(body, &result, sizeof result);
     dlab_message *reply = dlab_send(step->out, store->servers + leaderless_client_of(step, client),
                                     DLAB_LEADERLESS_QUORUM_KV_RESULT, value, version, body,
@@ -389,6 +400,7 @@ static void put_sibling(const step_context *step, uint32_t client, const uint32_
     if (op->value == LEADERLESS_TOMBSTONE) own_copy->since = step->in->wall;
     op->version = dot_version(added->writer, added->number);
     memcpy(leaderless_best(op), own_copy, dlab_leaderless_quorum_kv_cell_length(store, own_copy));
+    dlab_execute(step->out, 0, 1, false);
     dlab_leaderless_quorum_kv_persist(step, op->key);
     begin_store(step, client);
 }

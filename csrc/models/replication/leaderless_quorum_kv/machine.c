@@ -1,6 +1,8 @@
 /* See machine.h. */
 #include "models/replication/leaderless_quorum_kv/machine.h"
 
+#include "engine/protocol/answer_work.h"
+
 #include <math.h>
 #include <string.h>
 
@@ -165,6 +167,7 @@ static void release(const step_context *step, const leaderless_unsynced *synced)
         if (step->c->notes_writes)
             dlab_remark(step->out, DLAB_LEADERLESS_QUORUM_KV_NOTE_TAKES, cell->value, 0);
     } else if (synced->coordinator != step->node) {
+        dlab_answer_after_work(step->out);
         dlab_send(step->out, synced->coordinator, DLAB_LEADERLESS_QUORUM_KV_STORED,
                   leaderless_visible(cell->value), (uint64_t)cell->time, header, sizeof *header);
     } else if (leaderless_remembers(step, header->client)) {

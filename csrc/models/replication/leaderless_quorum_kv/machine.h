@@ -126,4 +126,16 @@ bool dlab_leaderless_quorum_kv_defer_confirmation(const step_context *step, uint
 /* Show the copies and send the confirmations whose writes are durable. */
 void dlab_leaderless_quorum_kv_release_synced(const step_context *step);
 
+/* Mark the work of storing a cell, before it is stored. A write costs work even if it loses to a newer one.
+ * A duplicate costs none, and neither does a repair that brings nothing new. */
+static inline void leaderless_mark_write(const step_context *step, uint32_t key, const leaderless_cell *cell,
+                                         bool is_repair)
+{
+    if (!step->out->counts_work) return;
+    const leaderless_cell *own = leaderless_cell_of(step, key);
+    const bool is_overtaken = !is_repair && (own->time != cell->time || own->value != cell->value);
+    if (is_overtaken || dlab_leaderless_quorum_kv_cell_lacks(step->c, own, cell))
+        dlab_execute(step->out, 0, 1, false);
+}
+
 #endif

@@ -2,6 +2,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "engine/protocol/answer_work.h"
 #include "engine/sim/group_commit.h"
 #include "models/replication/leaderless_quorum_kv/machine.h"
 
@@ -367,6 +368,7 @@ static void store(const step_context *t, const dlab_message *m)
     const leaderless_header *header = m->body;
     const leaderless_cell *cell = (const leaderless_cell *)(const void *)(header + 1);
     if (leaderless_drop_if_behind(t)) return;
+    leaderless_mark_write(t, header->key, cell, header->is_repair);
     if (header->stands_in)
         dlab_leaderless_quorum_kv_add_hints(t, header->key, cell, leaderless_bit(header->slot));
     else
@@ -376,9 +378,11 @@ static void store(const step_context *t, const dlab_message *m)
                          dlab_leaderless_quorum_kv_cell_lacks(t->c, leaderless_cell_of(t, header->key), cell);
     if (refuses) dlab_remark(t->out, DLAB_LEADERLESS_QUORUM_KV_NOTE_REFUSED, header->key, 0);
     else if (header->phase != PHASE_DONE &&
-             !dlab_leaderless_quorum_kv_defer_confirmation(t, m->from, header, cell))
+             !dlab_leaderless_quorum_kv_defer_confirmation(t, m->from, header, cell)) {
+        dlab_answer_after_work(t->out);
         dlab_send(t->out, m->from, DLAB_LEADERLESS_QUORUM_KV_STORED, message_value(m), message_version(m),
                   header, sizeof *header);
+    }
 }
 
 /* The answer of a replica to a coordinator. */
@@ -411,6 +415,7 @@ static void handle_message(const step_context *t, const dlab_message *m)
         return;
     case DLAB_LEADERLESS_QUORUM_KV_STORE: store(t, m); return;
     case DLAB_LEADERLESS_QUORUM_KV_FETCH:
+        dlab_execute(t->out, 1, 0, true);
         dlab_leaderless_quorum_kv_send_cell(t, m->from, DLAB_LEADERLESS_QUORUM_KV_FETCHED, header,
                                             dlab_leaderless_quorum_kv_read_cell(t, header->key));
         return;
