@@ -4,7 +4,7 @@
 #include "components/raft/internal.h"
 #include "engine/base/assertion.h"
 
-enum { INITIAL_RING_CAPACITY = 256 };
+enum { INITIAL_RING_CAPACITY = 64 };
 
 static dlab_raft_applied_entry *applied_entry(const dlab_raft_effects *effects, uint32_t number)
 {

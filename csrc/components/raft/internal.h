@@ -105,7 +105,7 @@ static inline int64_t raft_tick_ns(const dlab_raft *c)
 }
 static inline dlab_raft_flight *raft_window(const raft *r, uint32_t peer)
 {
-    return (dlab_raft_flight *)(void *)(r->state + r->c->windows_offset) + peer * r->c->window_slots;
+    return (dlab_raft_flight *)(void *)(r->state + r->c->windows_offset) + peer * r->c->window_stride;
 }
 static inline int64_t *raft_round_at(const raft *r, uint32_t round)
 {

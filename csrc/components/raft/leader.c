@@ -4,6 +4,7 @@
 #include <stddef.h>
 
 #include "components/raft/internal.h"
+#include "engine/base/assertion.h"
 #include "engine/containers/ring.h"
 
 void dlab_raft_reset_peer(raft *r, uint32_t peer, uint32_t next)
@@ -12,13 +13,14 @@ void dlab_raft_reset_peer(raft *r, uint32_t peer, uint32_t next)
     const uint32_t match = p->match;
     *p = (dlab_raft_peer){ .match = match, .next = next, .state = DLAB_RAFT_PROBE };
     memset(raft_window(r, peer), 0,
-           r->c->window_slots * sizeof(dlab_raft_flight)); /* a search compares states */
+           r->c->window_stride * sizeof(dlab_raft_flight)); /* a search compares states */
 }
 
 static void window_push(const raft *r, uint32_t peer, uint32_t last, uint32_t bytes)
 {
     dlab_raft_peer *p = &r->live->peers[peer];
     const size_t at = dlab_ring_slot(p->window_first, p->window_count++, r->c->window_slots);
+    DLAB_ASSERT(at < r->c->window_stride);
     raft_window(r, peer)[at] = (dlab_raft_flight){ last, bytes };
     p->window_bytes += bytes;
 }
@@ -306,7 +308,7 @@ void dlab_raft_take_appended(raft *r, const dlab_message *m)
          * succeeds through an append response". */
         p->state = DLAB_RAFT_REPLICATE;
         p->waits = false;
-        p->window_count = p->window_bytes = 0;
+        p->window_first = p->window_count = p->window_bytes = 0;
         learns = true;
     }
     p->next = p->next < p->match + 1 ? p->match + 1 : p->next;

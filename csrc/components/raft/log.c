@@ -4,6 +4,7 @@
 #include <distlab/disk.h>
 
 #include "components/raft/internal.h"
+#include "engine/base/assertion.h"
 
 static uint64_t link_chain(uint64_t chain, const dlab_raft_entry *e)
 {
@@ -48,6 +49,7 @@ void dlab_raft_put(raft *r, const dlab_raft_entry *entry)
     dlab_raft_live *v = r->live;
     const uint64_t before = raft_chain_at(r, v->last);
     dlab_raft_entry *e = raft_at(r, ++v->last);
+    DLAB_ASSERT(e < r->log + r->c->stored_slots);
     *e = *entry;
     e->index = v->last;
     e->version = v->version;
@@ -231,7 +233,7 @@ static bool has_gap(raft *r)
     dlab_raft_live *v = r->live;
     const uint32_t version = v->version;
     bool gap = false;
-    for (const dlab_raft_entry *e = r->log; e < r->log + r->c->log_slots; e++) {
+    for (const dlab_raft_entry *e = r->log; e < r->log + r->c->stored_slots; e++) {
         if (e->index <= v->last || e->version < version || e->sum != entry_sum(e)) continue;
         gap = true;
         if (e->version > v->version) v->version = e->version;

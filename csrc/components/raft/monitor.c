@@ -76,7 +76,7 @@ int dlab_raft_monitor_open(dlab_raft_monitor *x, const dlab_raft *config, dlab_r
     x->raft = config;
     x->ctx = ctx;
     x->acknowledged = dlab_alloc(ctx, config->clients.clients + 1, sizeof *x->acknowledged);
-    x->put_at = dlab_alloc(ctx, config->log_slots, sizeof *x->put_at);
+    x->put_at = dlab_alloc(ctx, config->stored_slots, sizeof *x->put_at);
     x->repaired = x->rivals_since = -1;
     x->outage =
         (dlab_raft_outage){ .raft = config, .downtime = &m->downtime, .from = x->from, .until = INT64_MAX };

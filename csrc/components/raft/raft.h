@@ -243,10 +243,12 @@ typedef struct dlab_raft {
     bool commits_in_groups;  /* it does so with storage=async */
     uint32_t apply_max;      /* the most entries that one call of dlab_raft_apply executes */
     uint32_t log_slots;      /* log_capacity, rounded up to a power of two */
+    uint32_t stored_slots;   /* the first of these, for which a state has space; see log_growth.h */
     uint32_t slot_offset[2], slot_bytes, log_offset, durable, volatile_offset, chain_offset, machine_offset;
     uint32_t machine_bytes, state_bytes;
     uint32_t reads_offset, reads_max;      /* the pending reads, followed by a word for each client */
     uint32_t windows_offset, window_slots; /* for each peer a ring of the appends in flight */
+    uint32_t window_stride;                /* the slots of such a ring for which a state has space */
     uint32_t rounds_offset, round_slots;   /* a ring of the times at which rounds of heartbeats were sent */
 } dlab_raft;
 
@@ -379,6 +381,8 @@ typedef struct dlab_raft_session {
 
 /* Derive the timers, sizes and offsets of a cluster from its parameters. */
 void dlab_raft_lay_out(dlab_raft *raft);
+/* Lay the states out again, with space for only this many slots of the log. No index may reach them. */
+void dlab_raft_store_slots(dlab_raft *raft, uint32_t slots);
 /* The protocol as a core, with the limits on the outputs of one step. */
 dlab_core dlab_raft_core(const dlab_raft *raft);
 

@@ -4,7 +4,7 @@
 
 #include "engine/protocol/trial_component.h"
 
-enum { CAPACITY_FIRST = 64 };
+enum { CAPACITY_FIRST = 16 };
 
 int dlab_raft_versions_open(dlab_raft_versions *v, const dlab_raft *config, dlab_ctx *ctx)
 {
@@ -13,8 +13,8 @@ int dlab_raft_versions_open(dlab_raft_versions *v, const dlab_raft *config, dlab
     v->current = dlab_alloc(ctx, config->clients.keys, sizeof *v->current);
     v->known = dlab_alloc(ctx, config->clients.keys, sizeof *v->known);
     v->least = dlab_alloc(ctx, clients, sizeof *v->least);
-    v->writers = ctx->port != NULL ? dlab_trial_writers(config->clients.clients) : config->clients.clients;
-    v->written = dlab_alloc(ctx, v->writers + 1u, sizeof *v->written);
+    v->writers =
+        ctx->port != NULL ? dlab_trial_writers_max(config->clients.clients) : config->clients.clients;
     return ctx->err.code;
 }
 
@@ -24,7 +24,12 @@ static uint32_t *version_slot(dlab_raft_versions *v, uint32_t value, bool create
 {
     const uint32_t client = dlab_value_writer(value) - 1, number = dlab_value_number(value);
     if (value == 0 || client >= v->writers) return NULL;
-    dlab_raft_write_versions *written = &v->written[client];
+    if (client >= v->written.count && !create) return NULL;
+    while (client >= v->written.count) {
+        if (dlab_ring_reserve(&v->written, CAPACITY_FIRST, &v->ctx->arena, &v->ctx->err)) return NULL;
+        *dlab_ring_push(&v->written) = (dlab_raft_write_versions){ .count = 0 };
+    }
+    dlab_raft_write_versions *written = dlab_ring_at(&v->written, client);
     if (number >= written->count && !create) return NULL;
     while (number >= written->count) {
         if (dlab_ring_reserve(written, CAPACITY_FIRST, &v->ctx->arena, &v->ctx->err)) return NULL;

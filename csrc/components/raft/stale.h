@@ -15,12 +15,12 @@ typedef DLAB_RING(uint32_t) dlab_raft_write_versions;
 typedef struct dlab_raft_versions {
     const dlab_raft *raft;
     dlab_ctx *ctx;
-    uint32_t applied;                  /* highest index that any server has applied */
-    uint32_t *current;                 /* by key: its version */
-    uint32_t *known;                   /* by key: newest version that was acknowledged */
-    uint32_t *least;                   /* by client: the oldest version that its pending read may return */
-    dlab_raft_write_versions *written; /* by writer, which is a client unless the cluster is a component */
-    uint32_t writers;
+    uint32_t applied;  /* highest index that any server has applied */
+    uint32_t *current; /* by key: its version */
+    uint32_t *known;   /* by key: newest version that was acknowledged */
+    uint32_t *least;   /* by client: the oldest version that its pending read may return */
+    uint32_t writers;  /* the most; a writer is a client unless the cluster is a component */
+    DLAB_RING(dlab_raft_write_versions) written; /* by writer */
 } dlab_raft_versions;
 
 int dlab_raft_versions_open(dlab_raft_versions *v, const dlab_raft *raft, dlab_ctx *ctx);

@@ -185,11 +185,26 @@ static void lay_out_buffers(dlab_raft *c)
     c->round_slots = power_of_two(SLOTS_MIN, rounds < ROUNDS_MAX ? rounds : ROUNDS_MAX);
     c->window_slots = power_of_two(SLOTS_MIN, c->p.pipeline);
     c->reads_max = 2 * c->clients.clients > SLOTS_MIN ? 2 * c->clients.clients : SLOTS_MIN;
-    c->rounds_offset = c->state_bytes;
-    c->windows_offset = aligned(c->rounds_offset + c->round_slots * sizeof(int64_t));
-    c->reads_offset = aligned(c->windows_offset + c->servers * c->window_slots * sizeof(dlab_raft_flight));
-    c->state_bytes = aligned(c->reads_offset + c->reads_max * sizeof(dlab_raft_read) +
-                             c->clients.clients * sizeof(uint32_t));
+    /* Each append in a window has an entry of its own, so a window needs no more slots than the log. */
+    if (c->stored_slots < c->log_slots && c->stored_slots < c->window_slots)
+        c->window_stride = c->stored_slots;
+    else c->window_stride = c->window_slots;
+    c->rounds_offset = aligned(c->machine_offset + c->machine_bytes);
+    c->reads_offset = aligned(c->rounds_offset + c->round_slots * sizeof(int64_t));
+    c->chain_offset = aligned(c->reads_offset + c->reads_max * sizeof(dlab_raft_read) +
+                              c->clients.clients * sizeof(uint32_t));
+    c->windows_offset = aligned(c->chain_offset + c->stored_slots * sizeof(uint64_t));
+    c->state_bytes = aligned(c->windows_offset + c->servers * c->window_stride * sizeof(dlab_raft_flight));
+}
+
+void dlab_raft_store_slots(dlab_raft *c, uint32_t slots)
+{
+    c->stored_slots = slots;
+    c->durable = aligned(c->log_offset + c->stored_slots * sizeof(dlab_raft_entry));
+    c->volatile_offset = c->durable;
+    c->machine_offset = aligned(c->volatile_offset + offsetof(dlab_raft_live, peers) +
+                                c->servers * sizeof(dlab_raft_peer)); /* the last member */
+    lay_out_buffers(c);
 }
 
 void dlab_raft_lay_out(dlab_raft *c)
@@ -218,13 +233,7 @@ void dlab_raft_lay_out(dlab_raft *c)
     c->slot_offset[0] = aligned(sizeof(dlab_raft_hard));
     c->slot_offset[1] = c->slot_offset[0] + c->slot_bytes;
     c->log_offset = c->slot_offset[1] + c->slot_bytes;
-    c->durable = aligned(c->log_offset + c->log_slots * sizeof(dlab_raft_entry));
-    c->volatile_offset = c->durable;
-    c->machine_offset = aligned(c->volatile_offset + offsetof(dlab_raft_live, peers) +
-                                c->servers * sizeof(dlab_raft_peer)); /* the last member */
-    c->chain_offset = aligned(c->machine_offset + c->machine_bytes);
-    c->state_bytes = aligned(c->chain_offset + c->log_slots * sizeof(uint64_t));
-    lay_out_buffers(c);
+    dlab_raft_store_slots(c, c->log_slots);
 }
 
 dlab_core dlab_raft_core(const dlab_raft *c)

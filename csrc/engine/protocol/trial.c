@@ -404,7 +404,7 @@ static int open_monitor(dlab_trial *t, dlab_ctx *ctx)
     return dlab_client_watch_open(x, ctx);
 }
 
-static int open_trial(dlab_trial *t, dlab_ctx *ctx)
+static __attribute__((noinline)) int open_trial(dlab_trial *t, dlab_ctx *ctx)
 {
     const dlab_trial_params *p = t->params;
     dlab_fault_row rows[DLAB_FAULT_RATES + DLAB_TRIAL_PLANNED_MAX];
@@ -460,15 +460,11 @@ static int run_as_component(dlab_trial *t, const dlab_trial_series *series, dlab
     return DLAB_OK;
 }
 
-int dlab_trial_run(dlab_trial *t, dlab_ctx *ctx) { return dlab_trial_run_with(t, NULL, ctx); }
-
-int dlab_trial_run_with(dlab_trial *t, const dlab_trial_series *series, dlab_ctx *ctx)
+static __attribute__((noinline)) int run_alone(dlab_trial *t, const dlab_trial_series *series, dlab_ctx *ctx)
 {
     const dlab_trial_params *p = t->params;
     demand d = { .trial = t };
     bool stuck = false;
-    if (dlab_trial_check_members(t, ctx)) return ctx->err.code;
-    if (ctx->port != NULL) return run_as_component(t, series, ctx);
     if (open_trial(t, ctx) || (t->begin != NULL && t->begin(t->arg, &t->world))) return ctx->err.code;
     const bool reads = series != NULL && dlab_wants(ctx, series->table);
     int end = reads ? dlab_trial_series_steps(t, series) : run_until(t, dlab_ns(p->duration));
@@ -487,6 +483,15 @@ int dlab_trial_run_with(dlab_trial *t, const dlab_trial_series *series, dlab_ctx
     dlab_trial_unmute(t, &muting, shows_violation);
     if (!has_failed) conclude(&d, stuck);
     return ctx->err.code;
+}
+
+int dlab_trial_run(dlab_trial *t, dlab_ctx *ctx) { return dlab_trial_run_with(t, NULL, ctx); }
+
+/* A host may nest many components on one stack, so nothing with a large frame is inlined here. */
+int dlab_trial_run_with(dlab_trial *t, const dlab_trial_series *series, dlab_ctx *ctx)
+{
+    if (dlab_trial_check_members(t, ctx)) return ctx->err.code;
+    return ctx->port != NULL ? run_as_component(t, series, ctx) : run_alone(t, series, ctx);
 }
 
 int dlab_trial_close(dlab_trial *t, int code)

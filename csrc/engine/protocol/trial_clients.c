@@ -156,7 +156,7 @@ static uint32_t fresh_value(dlab_trial *trial, uint32_t client)
     dlab_trial_connection *used = &pool->connections[client];
     const uint32_t number = ++client_of(trial, client)->written;
     if (dlab_value_number(dlab_value_written(used->writer, number)) == 0) used->writer = pool->next_writer++;
-    if (used->writer < dlab_trial_writers(pool->count)) return dlab_value_written(used->writer, number);
+    if (used->writer < dlab_trial_writers_max(pool->count)) return dlab_value_written(used->writer, number);
     (void)dlab_fail(&trial->world.ctx->err, DLAB_ELIMIT, "too many writes in one run: shorten it");
     return 0;
 }

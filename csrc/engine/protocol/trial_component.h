@@ -6,10 +6,13 @@
 #include "engine/protocol/trial_series.h"
 
 /* How many writers (distlab/clients.h) a pool of connections can have, counting the unused writer 0. */
-static inline uint32_t dlab_trial_writers(uint32_t connections)
+static inline uint32_t dlab_trial_writers_max(uint32_t connections)
 {
     return connections < DLAB_LATE_WRITER ? 2 * DLAB_LATE_WRITER : DLAB_WRITERS_MAX;
 }
+
+/* How many it has until a connection has used up the numbers of its values. */
+static inline uint32_t dlab_trial_writers(uint32_t connections) { return connections + 1; }
 
 /* A write inside the protocol. */
 typedef struct dlab_trial_write {
@@ -58,6 +61,7 @@ typedef struct dlab_trial_pool {
     size_t busy_capacity;
     int64_t last_reply;
     dlab_trial_writer *writers;
+    uint32_t added_writers; /* beyond dlab_trial_writers */
 
     /* The following members are used only with the standard clients. */
     uint32_t next_writer;

@@ -207,66 +207,84 @@ static bool disks_may_rot(const params *p, const dlab_pool *pool)
            dlab_faults_has(p->trial.faults, pool, 1u << DLAB_FAULT_DISK_ROT);
 }
 
-static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
+/* A host may nest many runs on one stack, so this is in the arena. */
+typedef struct run_state {
+    dlab_raft raft;
+    dlab_core core;
+    dlab_raft_component component;
+    dlab_trial trial;
+} run_state;
+
+static __attribute__((noinline)) int open_run(run_state *state, const params *p, metrics *m, dlab_ctx *ctx)
 {
-    const params *p = params_;
-    metrics *m = metrics_;
-    dlab_raft raft = raft_of(p, ctx);
-    raft.established = !p->cold_start;
-    raft.disks_may_rot = disks_may_rot(p, ctx->pool);
-    raft.clients.driver = &p->client_driver;
-    if (dlab_client_rules_remember(&raft.clients, ctx)) return ctx->err.code;
-    if (raft.uses_connections) dlab_raft_connections_open(&raft);
-    const dlab_core core = dlab_raft_core(&raft);
+    dlab_raft *raft = &state->raft;
+    *raft = raft_of(p, ctx);
+    raft->established = !p->cold_start;
+    raft->disks_may_rot = disks_may_rot(p, ctx->pool);
+    raft->clients.driver = &p->client_driver;
+    if (dlab_client_rules_remember(&raft->clients, ctx)) return ctx->err.code;
+    if (raft->uses_connections) dlab_raft_connections_open(raft);
+    if (ctx->port != NULL) dlab_raft_component_fit_logs(raft, &ctx->port->demand);
+    state->core = dlab_raft_core(raft);
     const bool local = p->raft.read_mode == DLAB_RAFT_READ_LOCAL_MODE;
     /* Disks that are full or damaged stay so. */
     const bool live =
-        timers_allow_progress(p, ctx->pool) && isinf(p->disks.disk_capacity) && !raft.disks_may_rot;
-    dlab_raft_component component = { .driver = { .p = &p->driver,
-                                                  .raft = &raft,
-                                                  .core = &core,
-                                                  .ctx = ctx,
-                                                  .monitor = { .from = dlab_ns(p->trial.warmup) },
-                                                  .faults_until = dlab_ns(p->trial.duration),
-                                                  .heal_time = dlab_ns(p->trial.heal_time) } };
-    dlab_raft_driver *driver = &component.driver;
+        timers_allow_progress(p, ctx->pool) && isinf(p->disks.disk_capacity) && !raft->disks_may_rot;
+    state->component = (dlab_raft_component){ .cluster = raft,
+                                              .core = &state->core,
+                                              .driver = { .p = &p->driver,
+                                                          .raft = raft,
+                                                          .core = &state->core,
+                                                          .ctx = ctx,
+                                                          .monitor = { .from = dlab_ns(p->trial.warmup) },
+                                                          .faults_until = dlab_ns(p->trial.duration),
+                                                          .heal_time = dlab_ns(p->trial.heal_time) } };
+    dlab_raft_driver *driver = &state->component.driver;
     if (p->client_delay.kind >= 0) driver->client_delay = &p->client_delay;
-    dlab_trial trial = { .params = &p->trial,
-                         .core = &core,
-                         .servers = raft.servers,
-                         .disks = &p->disks,
-                         .costs = &p->costs,
-                         .clients = &raft.clients,
-                         .watch = { .gap = INT64_MAX, .reads_are_easy = local },
-                         .linearizable = local ? -1 : DLAB_RAFT_BROKEN_LINEARIZABLE,
-                         .progress = live ? DLAB_RAFT_BROKEN_PROGRESS : -1,
-                         .metrics = &m->trial,
-                         .violations = &m->invariants,
-                         .arg = driver,
-                         .begin = dlab_raft_driver_begin,
-                         .on_output = dlab_raft_driver_output,
-                         .on_event = dlab_raft_driver_event,
-                         .after = dlab_raft_driver_after,
-                         .heal = dlab_raft_driver_heal,
-                         .shake = live ? dlab_raft_driver_deafen : NULL,
-                         .done = dlab_raft_driver_done,
-                         .parks_timers = true,
-                         .sparse_links = true,
-                         .patience = ELECTION_ROUNDS * election_round(p, ctx->pool) +
-                                     transfer_time(p, &raft, ctx->pool),
-                         .measured = dlab_raft_driver_measured };
-    driver->monitor.watch = &trial.watch;
-    if (p->raft.read_mode == DLAB_RAFT_READ_LEASE_MODE) trial.leases.peers = (uint32_t)p->nodes;
+    state->trial = (dlab_trial){ .params = &p->trial,
+                                 .core = &state->core,
+                                 .servers = raft->servers,
+                                 .disks = &p->disks,
+                                 .costs = &p->costs,
+                                 .clients = &raft->clients,
+                                 .watch = { .gap = INT64_MAX, .reads_are_easy = local },
+                                 .linearizable = local ? -1 : DLAB_RAFT_BROKEN_LINEARIZABLE,
+                                 .progress = live ? DLAB_RAFT_BROKEN_PROGRESS : -1,
+                                 .metrics = &m->trial,
+                                 .violations = &m->invariants,
+                                 .arg = driver,
+                                 .begin = dlab_raft_driver_begin,
+                                 .on_output = dlab_raft_driver_output,
+                                 .on_event = dlab_raft_driver_event,
+                                 .after = dlab_raft_driver_after,
+                                 .heal = dlab_raft_driver_heal,
+                                 .shake = live ? dlab_raft_driver_deafen : NULL,
+                                 .done = dlab_raft_driver_done,
+                                 .parks_timers = true,
+                                 .sparse_links = true,
+                                 .patience = ELECTION_ROUNDS * election_round(p, ctx->pool) +
+                                             transfer_time(p, raft, ctx->pool),
+                                 .measured = dlab_raft_driver_measured };
+    driver->monitor.watch = &state->trial.watch;
+    if (p->raft.read_mode == DLAB_RAFT_READ_LEASE_MODE) state->trial.leases.peers = (uint32_t)p->nodes;
+    if (ctx->port != NULL) dlab_raft_component_attach(&state->component, &state->trial);
+    return dlab_raft_monitor_open(&driver->monitor, raft, &m->raft, ctx);
+}
+
+static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
+{
+    const params *p = params_;
+    run_state *state = dlab_alloc(ctx, 1, sizeof *state);
+    if (state == NULL || open_run(state, p, metrics_, ctx)) return ctx->err.code;
+    dlab_trial *trial = &state->trial;
+    dlab_raft_monitor *monitor = &state->component.driver.monitor;
     const dlab_trial_series series = { DLAB_RAFT_SERIES_TABLE, p->driver.sample_interval,
                                        dlab_raft_read_series };
-    if (ctx->port != NULL) dlab_raft_component_attach(&component, &trial);
-    int code = dlab_raft_monitor_open(&driver->monitor, &raft, &m->raft, ctx);
-    if (code == DLAB_OK) code = dlab_trial_run_with(&trial, &series, ctx);
-    if (code == DLAB_OK)
-        dlab_raft_warn_of_reordering(&driver->monitor, &trial, dlab_client_load(&p->clients.basic));
-    if (code == DLAB_OK) code = dlab_raft_monitor_end(&driver->monitor, &trial.world);
-    if (code == DLAB_OK && ctx->port != NULL) code = dlab_raft_component_end(&component);
-    return dlab_trial_close(&trial, code);
+    int code = dlab_trial_run_with(trial, &series, ctx);
+    if (code == DLAB_OK) dlab_raft_warn_of_reordering(monitor, trial, dlab_client_load(&p->clients.basic));
+    if (code == DLAB_OK) code = dlab_raft_monitor_end(monitor, &trial->world);
+    if (code == DLAB_OK && ctx->port != NULL) code = dlab_raft_component_end(&state->component);
+    return dlab_trial_close(trial, code);
 }
 
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)

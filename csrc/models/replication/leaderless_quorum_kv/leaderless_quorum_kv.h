@@ -203,7 +203,7 @@ typedef struct dlab_leaderless_quorum_kv {
     bool weighs_flushes;                    /* a periodic flush takes the time of the bytes written since */
     /* Only if a parameter needs machines; see machine.h. */
     struct leaderless_machine *machines;
-    struct leaderless_timestamps *timestamps; /* by writer */
+    struct leaderless_timestamps *timestamps;
     dlab_ctx *ctx;
     int64_t operation_lifetime_ns;
     /* In s, [server, or servers + client group][server]; NULL if all servers are equally near. */

@@ -1,15 +1,13 @@
 /* See machine.h. */
 #include "models/replication/leaderless_quorum_kv/machine.h"
 
-#include "engine/protocol/answer_work.h"
-
 #include <math.h>
 #include <string.h>
 
-#include "engine/protocol/trial_component.h"
+#include "engine/protocol/answer_work.h"
 #include "models/replication/leaderless_quorum_kv/latencies.h"
 
-enum { QUEUE_FIRST = 64 };
+enum { QUEUE_FIRST = 8 };
 
 int dlab_leaderless_quorum_kv_open_machines(dlab_leaderless_quorum_kv *store, dlab_ctx *ctx)
 {
@@ -21,8 +19,7 @@ int dlab_leaderless_quorum_kv_open_machines(dlab_leaderless_quorum_kv *store, dl
     store->ctx = ctx;
     store->operation_lifetime_ns =
         store->clients.give_up_ns + (isfinite(longest_timeout) ? dlab_ns(longest_timeout) : 0);
-    store->timestamps =
-        dlab_alloc(ctx, dlab_trial_writers(store->clients.clients), sizeof *store->timestamps);
+    store->timestamps = dlab_alloc(ctx, 1, sizeof *store->timestamps);
     store->machines = dlab_alloc(ctx, store->servers, sizeof *store->machines);
     for (uint32_t server = 0; has_commit_log && store->machines != NULL && server < store->servers; server++)
         store->machines[server].visible = dlab_alloc(ctx, store->clients.keys, sizeof(leaderless_cell));
@@ -97,8 +94,12 @@ int64_t dlab_leaderless_quorum_kv_keep_timestamp(const step_context *step, const
                                                  int64_t proposed)
 {
     dlab_ctx *ctx = step->c->ctx;
-    DLAB_ASSERT(dlab_value_writer(write->value) < dlab_trial_writers(step->c->clients.clients));
-    leaderless_timestamps *writer = &step->c->timestamps[dlab_value_writer(write->value)];
+    leaderless_timestamps *all = step->c->timestamps;
+    while (all->by_writer.count <= dlab_value_writer(write->value)) {
+        if (dlab_ring_reserve(&all->by_writer, QUEUE_FIRST, &ctx->arena, &ctx->err)) return proposed;
+        *dlab_ring_push(&all->by_writer) = (leaderless_writer){ .by_number.count = 0 };
+    }
+    leaderless_writer *writer = dlab_ring_at(&all->by_writer, dlab_value_writer(write->value));
     while (writer->by_number.count <= dlab_value_number(write->value)) {
         if (dlab_ring_reserve(&writer->by_number, QUEUE_FIRST, &ctx->arena, &ctx->err)) return proposed;
         *dlab_ring_push(&writer->by_number) = (leaderless_timestamp){ .sequence = 0 };

@@ -54,8 +54,12 @@ typedef struct leaderless_timestamp {
     uint32_t sequence;
 } leaderless_timestamp;
 
+typedef struct leaderless_writer {
+    DLAB_RING(leaderless_timestamp) by_number; /* of its values */
+} leaderless_writer;
+
 typedef struct leaderless_timestamps {
-    DLAB_RING(leaderless_timestamp) by_number; /* of one writer's values */
+    DLAB_RING(leaderless_writer) by_writer;
 } leaderless_timestamps;
 
 static inline leaderless_numbered_operation *leaderless_numbered(const step_context *step, uint32_t number)

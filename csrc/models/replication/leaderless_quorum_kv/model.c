@@ -177,61 +177,77 @@ static int equip(dlab_leaderless_quorum_kv *store, const params *p, dlab_ctx *ct
     return dlab_leaderless_quorum_kv_remember(store, ctx);
 }
 
-static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
+/* A host may nest many runs on one stack, so this is in the arena. */
+typedef struct run_state {
+    dlab_leaderless_quorum_kv kv;
+    dlab_core core;
+    dlab_disks disks;
+    dlab_leaderless_quorum_kv_monitor monitor;
+    dlab_trial trial;
+} run_state;
+
+static __attribute__((noinline)) int open_run(run_state *state, const params *p, metrics *m, dlab_ctx *ctx)
 {
-    const params *p = params_;
-    metrics *m = metrics_;
-    dlab_leaderless_quorum_kv kv = store_of(p);
-    if (equip(&kv, p, ctx)) return ctx->err.code;
-    const dlab_core core = dlab_leaderless_quorum_kv_core(&kv);
+    dlab_leaderless_quorum_kv *kv = &state->kv;
+    *kv = store_of(p);
+    if (equip(kv, p, ctx)) return ctx->err.code;
+    state->core = dlab_leaderless_quorum_kv_core(kv);
     /* With siblings a read returns several values, so session guarantees are not checked. */
     const bool has_siblings = p->store.conflict == DLAB_LEADERLESS_QUORUM_KV_SIBLINGS;
-    const double bytes = (double)(core.state_bytes + core.durable) * kv.servers;
-    if (dlab_refuse_too_large(ctx, bytes, (double)p->clients.keys * kv.servers, "copies of keys",
+    const double bytes = (double)(state->core.state_bytes + state->core.durable) * kv->servers;
+    if (dlab_refuse_too_large(ctx, bytes, (double)p->clients.keys * kv->servers, "copies of keys",
                               has_siblings ? "lower keys, nodes or sibling_limit" : "lower keys or nodes"))
         return ctx->err.code;
-    dlab_disks disks;
-    dlab_leaderless_quorum_kv_monitor monitor = {
-        .kv = &kv, .m = &m->seen, .sample_interval = p->sample_interval, .from = dlab_ns(p->trial.warmup)
+    dlab_leaderless_quorum_kv_monitor *monitor = &state->monitor;
+    *monitor = (dlab_leaderless_quorum_kv_monitor){
+        .kv = kv, .m = &m->seen, .sample_interval = p->sample_interval, .from = dlab_ns(p->trial.warmup)
     };
-    monitor.forgets = !dlab_leaderless_quorum_kv_keeps_writes(p, ctx->pool);
-    monitor.round_trip = dlab_network_longest_round_trip(&p->trial.network, kv.servers, ctx->pool);
-    kv.monitor = &monitor;
-    if (dlab_leaderless_quorum_kv_monitor_open(&monitor, dlab_trial_has_crashes(&p->trial, ctx->pool), ctx))
+    monitor->forgets = !dlab_leaderless_quorum_kv_keeps_writes(p, ctx->pool);
+    monitor->round_trip = dlab_network_longest_round_trip(&p->trial.network, kv->servers, ctx->pool);
+    kv->monitor = monitor;
+    if (dlab_leaderless_quorum_kv_monitor_open(monitor, dlab_trial_has_crashes(&p->trial, ctx->pool), ctx))
         return ctx->err.code;
-    kv.replicas = &monitor.replicas;
-    dlab_trial trial = { .params = &p->trial,
-                         .core = &core,
-                         .servers = kv.servers,
-                         .disks = dlab_leaderless_quorum_kv_disks(&p->store, &disks) ? &disks : NULL,
-                         .clients = &kv.clients,
-                         .costs = &p->costs,
-                         .watch = { .write_latency = &m->write_latency,
-                                    .seen = has_siblings ? NULL : &m->users },
-                         .linearizable = dlab_guaranteed(ctx->model, p, ctx->pool, "linearizable")
-                                             ? DLAB_LEADERLESS_QUORUM_KV_LINEARIZABLE
-                                             : -1,
-                         .progress = -1,
-                         .metrics = &m->trial,
-                         .violations = &m->invariants,
-                         .arg = &monitor,
-                         .begin = dlab_leaderless_quorum_kv_monitor_begin,
-                         .on_output = dlab_leaderless_quorum_kv_monitor_output,
-                         .on_event = dlab_leaderless_quorum_kv_monitor_event,
-                         .parks_timers = true,
-                         .sparse_links = true,
-                         .shows_following = dlab_recording(ctx),
-                         .measured = dlab_leaderless_quorum_kv_monitor_measured,
-                         .component = { .measure_from = dlab_leaderless_quorum_kv_monitor_measure_from,
-                                        .probe = &dlab_leaderless_quorum_kv_probe,
-                                        .takes_write = dlab_leaderless_quorum_kv_takes_write } };
-    monitor.trial = &trial;
-    if (monitor.forgets) trial.after = dlab_leaderless_quorum_kv_monitor_after;
-    int code = dlab_trial_run(&trial, ctx);
-    dlab_leaderless_quorum_kv_report_drops(&kv);
-    if (code == DLAB_OK) code = dlab_leaderless_quorum_kv_monitor_end(&monitor, &trial.world);
-    dlab_leaderless_quorum_kv_monitor_close(&monitor);
-    return dlab_trial_close(&trial, code);
+    kv->replicas = &monitor->replicas;
+    state->trial = (dlab_trial){
+        .params = &p->trial,
+        .core = &state->core,
+        .servers = kv->servers,
+        .disks = dlab_leaderless_quorum_kv_disks(&p->store, &state->disks) ? &state->disks : NULL,
+        .clients = &kv->clients,
+        .costs = &p->costs,
+        .watch = { .write_latency = &m->write_latency, .seen = has_siblings ? NULL : &m->users },
+        .linearizable = dlab_guaranteed(ctx->model, p, ctx->pool, "linearizable")
+                            ? DLAB_LEADERLESS_QUORUM_KV_LINEARIZABLE
+                            : -1,
+        .progress = -1,
+        .metrics = &m->trial,
+        .violations = &m->invariants,
+        .arg = monitor,
+        .begin = dlab_leaderless_quorum_kv_monitor_begin,
+        .on_output = dlab_leaderless_quorum_kv_monitor_output,
+        .on_event = dlab_leaderless_quorum_kv_monitor_event,
+        .parks_timers = true,
+        .sparse_links = true,
+        .shows_following = dlab_recording(ctx),
+        .measured = dlab_leaderless_quorum_kv_monitor_measured,
+        .component = { .measure_from = dlab_leaderless_quorum_kv_monitor_measure_from,
+                       .probe = &dlab_leaderless_quorum_kv_probe,
+                       .takes_write = dlab_leaderless_quorum_kv_takes_write }
+    };
+    monitor->trial = &state->trial;
+    if (monitor->forgets) state->trial.after = dlab_leaderless_quorum_kv_monitor_after;
+    return DLAB_OK;
+}
+
+static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
+{
+    run_state *state = dlab_alloc(ctx, 1, sizeof *state);
+    if (state == NULL || open_run(state, params_, metrics_, ctx)) return ctx->err.code;
+    int code = dlab_trial_run(&state->trial, ctx);
+    dlab_leaderless_quorum_kv_report_drops(&state->kv);
+    if (code == DLAB_OK) code = dlab_leaderless_quorum_kv_monitor_end(&state->monitor, &state->trial.world);
+    dlab_leaderless_quorum_kv_monitor_close(&state->monitor);
+    return dlab_trial_close(&state->trial, code);
 }
 
 /* A server has space for every key, and with siblings for sibling_limit values of each. */
