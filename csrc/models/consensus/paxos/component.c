@@ -4,8 +4,10 @@
 
 #include "engine/base/assertion.h"
 #include "engine/containers/text.h"
+#include "engine/protocol/log_growth.h"
 #include "engine/protocol/resending.h"
 #include "engine/sim/sites.h"
+#include "engine/sim/world_enlarge.h"
 #include "engine/sim/world_reach.h"
 #include "models/consensus/paxos/log.h"
 #include "models/consensus/paxos/probe.h"
@@ -83,11 +85,61 @@ static bool leader_reaches_quorum(void *arg, dlab_world *world, uint32_t key)
                       0);
 }
 
+void dlab_paxos_component_fit_rings(dlab_paxos_group *group, const dlab_demand *demand)
+{
+    enum { REMEMBERED_MIN = 512 };
+    const double logged_reads = group->params.lease > 0 ? 0 : demand->read_rate;
+    const double entries = (demand->write_rate + logged_reads) * demand->duration;
+    const uint32_t slots = dlab_log_slots_for(entries, group->window);
+    dlab_paxos_store_slots(group, slots);
+    if (slots < group->window) group->remembered = slots > REMEMBERED_MIN ? slots : REMEMBERED_MIN;
+}
+
+static int enlarge_rings(dlab_paxos_component *component, dlab_world *world, uint32_t slots)
+{
+    dlab_paxos_group *group = component->group;
+    const uint32_t durable_before = group->durable, slots_before = group->stored_slots;
+    const size_t ring_bytes = slots_before * sizeof(paxos_entry);
+    dlab_paxos_store_slots(group, slots);
+    dlab_paxos_store_slots((dlab_paxos_group *)(uintptr_t)component->core->config,
+                           slots); /* parcels copy it */
+    component->core->durable = group->durable;
+    component->core->state_bytes = group->state_bytes;
+    if (dlab_world_enlarge(world, durable_before)) return world->ctx->err.code;
+
+    /* The acceptor's marks have grown into the proposer's ring, which moves to its new place. */
+    for (uint32_t node = 0; node < group->clients.servers; node++) {
+        void *state = dlab_world_state(world, node);
+        const paxos_voter *voter = log_as_acceptor(group, node, state, NULL, NULL).voter;
+        unsigned char *old_ring = (unsigned char *)(uintptr_t)(voter + 1) + slots_before;
+        unsigned char *ring = (unsigned char *)log_as_proposer(group, node, state, NULL, NULL).ring;
+        memmove(ring, old_ring, ring_bytes);
+        memset(old_ring, 0, (size_t)(ring - old_ring));
+    }
+    return DLAB_OK;
+}
+
+/* The hook after each event while the rings may have to grow. */
+static bool keep_space(void *arg, dlab_world *world)
+{
+    dlab_paxos_component *component = arg;
+    const dlab_paxos_group *group = component->group;
+    if (++component->events % DLAB_LOG_CHECK_EVENTS != 0 || group->stored_slots == group->window)
+        return false;
+    uint32_t last = 0;
+    for (uint32_t node = 0; node < group->clients.servers; node++) {
+        const uint32_t next_index = log_live_of(group, dlab_world_state(world, node))->next_index;
+        if (next_index > last) last = next_index;
+    }
+    const uint32_t slots = dlab_log_slots_needed(world, last, group->stored_slots, group->window);
+    return slots > group->stored_slots && enlarge_rings(component, world, slots) != DLAB_OK;
+}
+
 void dlab_paxos_component_attach(dlab_paxos_component *component, dlab_trial *trial)
 {
     component->trial = trial;
     trial->on_output = report_effect;
-    trial->after = NULL;
+    trial->after = component->group->stored_slots < component->group->window ? keep_space : NULL;
     trial->component.probe = &dlab_paxos_probe;
     trial->component.takes_write = leader_reaches_quorum;
     const dlab_paxos_group *group = component->driver.group;

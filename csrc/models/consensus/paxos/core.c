@@ -102,7 +102,7 @@ typedef struct agreement_ghost {
 
 static uint32_t remembered_decrees(const dlab_paxos_group *group)
 {
-    return group->params.protocol == DLAB_PAXOS_MULTI ? 4 * group->window : 1;
+    return group->params.protocol == DLAB_PAXOS_MULTI ? group->remembered : 1;
 }
 
 /* Compare each learned value with the first one that was learned for the same decree. */
@@ -162,7 +162,7 @@ dlab_core dlab_paxos_core(const dlab_paxos_group *group)
                         .timers = protocol == DLAB_PAXOS_SINGLE ? DLAB_PAXOS_TIMER_HEARTBEAT
                                                                 : DLAB_PAXOS_TIMER_COUNT,
                         .state_bytes = group->state_bytes,
-                        .durable = group->durable + (group->has_machines ? sizeof(paxos_log) : 0),
+                        .durable = group->durable,
                         .ghost_bytes = sizeof(agreement_ghost) + remembered_decrees(group) * sizeof(decree),
                         .outputs_max = outputs,
                         .bytes_max = bytes,

@@ -192,9 +192,9 @@ static inline log_step_context log_as_proposer(const dlab_paxos_group *group, ui
     return (log_step_context){ .group = group,
                                .node = node,
                                .log = (void *)part,
-                               .machine = part + sizeof(paxos_log),
-                               .ring = (void *)(part + group->ring_offset),
-                               .live = (void *)(part + group->durable),
+                               .machine = part + group->proposer_machine_offset,
+                               .ring = (void *)(part + group->proposer_ring_offset),
+                               .live = (void *)(part + group->live_offset),
                                .peers = (void *)(part + group->peers_offset),
                                .input = input,
                                .out = out };
@@ -207,7 +207,7 @@ static inline const paxos_log *log_of_proposer(const dlab_paxos_group *group, co
 }
 static inline const paxos_live *log_live_of(const dlab_paxos_group *group, const unsigned char *state)
 {
-    return (const void *)(state + group->proposer_offset + group->durable);
+    return (const void *)(state + group->proposer_offset + group->live_offset);
 }
 
 /* A register or a session in a snapshot. The slots of sessions follow those of the keys. */
@@ -267,6 +267,7 @@ enum { LOG_OK, LOG_FAILED, LOG_NOT_LEADER };
 
 static inline paxos_entry *log_entry_at(const log_step_context *step, uint32_t index)
 {
+    DLAB_ASSERT(index % step->group->window < step->group->stored_slots);
     return &step->ring[index % step->group->window];
 }
 /* The sequence number of a client's last command that this leader has proposed. The array follows

@@ -60,8 +60,8 @@ static void write_batch(const log_step_context *step)
     /* The registers go first. Otherwise, a crash could leave an entry neither in them nor in the ring. */
     if (batch->snapshot_bytes > 0 || batch->last > voter->stored + group->window) {
         voter->stored = step->log->applied;
-        dlab_persist_sized(step->out, 0, group->ring_offset, writes_in_background(group), 0,
-                           batch->snapshot_bytes);
+        dlab_persist_sized(step->out, 0, sizeof(paxos_log) + group->machine_bytes,
+                           writes_in_background(group), 0, batch->snapshot_bytes);
     }
     DLAB_ASSERT(batch->last <= voter->stored + group->window);
     if (batch->last == 0) return;
@@ -230,7 +230,7 @@ void dlab_paxos_disk_recover(const log_step_context *step)
     paxos_voter *voter = step->voter;
     uint32_t chosen = 0;
     voter->stored = step->log->applied;
-    for (uint32_t i = 0; i < step->group->window; i++) {
+    for (uint32_t i = 0; i < step->group->stored_slots; i++) {
         if (step->ring[i].index > voter->last) voter->last = step->ring[i].index;
         if (step->ring[i].chosen > chosen) chosen = step->ring[i].chosen;
     }

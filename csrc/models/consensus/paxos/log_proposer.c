@@ -74,7 +74,7 @@ static void begin_ballot(const log_step_context *step)
     live->responders = live->leader = 0;
     log_renewal(step->group, step->log, 0)->began_at = step->input->now; /* phase 1 counts as round 0 */
     /* The ring is rebuilt from the votes that the promises report. */
-    memset(step->ring, 0, step->group->window * sizeof *step->ring);
+    memset(step->ring, 0, step->group->stored_slots * sizeof *step->ring);
     /* The ballot is durable before it is used, so that it is never used again after a crash. */
     dlab_persist(step->out, 0, sizeof step->log->ballot, false, 0);
     dlab_remark(step->out, DLAB_PAXOS_NOTE_BALLOT, step->log->ballot, 0);
@@ -199,7 +199,7 @@ static void become_leader(const log_step_context *step)
     DLAB_ASSERT(paxos_is_phase1_quorum(step->group, live->responders) ||
                 (step->group->starts_led && step->log->ballot == LOG_FIRST_BALLOT));
     uint32_t last = step->log->applied;
-    for (uint32_t i = 0; i < step->group->window; i++)
+    for (uint32_t i = 0; i < step->group->stored_slots; i++)
         if (step->ring[i].index > last) last = step->ring[i].index;
     live->phase = PAXOS_DONE;
     live->leader = step->node + 1;

@@ -18,6 +18,7 @@
 #include "engine/sim/store_fields.h"
 #include "models/consensus/paxos/component.h"
 #include "models/consensus/paxos/outputs.h"
+#include "models/consensus/paxos/log.h"
 #include "models/consensus/paxos/parcels.h"
 #include "models/consensus/paxos/recipes.h"
 #include "models/consensus/paxos/run.h"
@@ -157,7 +158,8 @@ enum { CAS_KEYS_MAX = 10000, CAS_CLIENTS_MAX = 1000 };
 
 static bool has_long_snapshots(const dlab_paxos_group *group)
 {
-    return group->params.protocol == DLAB_PAXOS_MULTI && group->durable > DLAB_BODY_MAX;
+    const size_t log_bytes = sizeof(paxos_log) + group->machine_bytes + group->window * sizeof(paxos_entry);
+    return group->params.protocol == DLAB_PAXOS_MULTI && log_bytes > DLAB_BODY_MAX;
 }
 
 /* The number of rounds of heartbeats within one lease. An answer to an older round renews nothing. */
@@ -273,68 +275,97 @@ static int open_group(dlab_paxos_group *group, const params *settings, dlab_samp
     return dlab_client_rules_remember(&group->clients, ctx);
 }
 
-static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
-{
-    const params *settings = params_;
-    metrics *measured = metrics_;
-    dlab_paxos_group group = group_of(settings);
+/* A host may nest many runs on one stack, so this is in the arena. */
+typedef struct run_state {
+    dlab_paxos_group group;
     dlab_sampler backoff;
     dlab_quorum_rule rule;
-    if (open_group(&group, settings, &backoff, &rule, ctx)) return ctx->err.code;
-    dlab_core core = dlab_paxos_core(&group);
-    dlab_paxos_component component = { .driver = { .group = &group,
-                                                   .metrics = &measured->paxos,
-                                                   .latency = &measured->trial.latency,
-                                                   .stagger = settings->stagger,
-                                                   .duration_ns = dlab_ns(settings->trial.duration) } };
-    dlab_paxos_driver *driver = &component.driver;
-    group.ignored = driver->ignored;
-    /* With a single sector, no write is torn. That models a log that drops records with bad checksums. */
-    const dlab_disks disks = { .fsync = settings->fsync,
-                               .fsync_spread = settings->fsync_spread,
-                               .group_commit = true,
-                               .disk_capacity = INFINITY,
-                               .sector = DLAB_DISK_BYTES_MAX };
-    const bool single = settings->paxos.protocol == DLAB_PAXOS_SINGLE;
-    const core_config counted = { group, driver, core.step };
-    if (single) {
-        core.config = &counted;
-        core.step = counted_step;
-    }
-    dlab_trial trial = { .params = &settings->trial,
-                         .core = &core,
-                         .servers = group.clients.servers,
-                         .clients = single ? NULL : &group.clients,
-                         .linearizable = single ? -1 : DLAB_PAXOS_BROKEN_LINEARIZABLE,
-                         .progress = expects_progress(settings, ctx->pool) ? DLAB_PAXOS_BROKEN_PROGRESS : -1,
-                         .metrics = &measured->trial,
-                         .violations = &measured->invariants,
-                         .arg = driver,
-                         .begin = dlab_paxos_driver_begin,
-                         .on_output = dlab_paxos_driver_output,
-                         .after = dlab_paxos_driver_after,
-                         .done = single ? dlab_paxos_driver_done : NULL,
-                         .open = single ? dlab_paxos_driver_open : NULL,
-                         .heal = dlab_paxos_driver_heal,
-                         .heals_last = single,
-                         .disks = dlab_takes_time(&settings->fsync) ? &disks : NULL,
-                         .costs = &settings->costs,
-                         .leases = dlab_paxos_lease_roles(&group),
-                         .parks_timers = true,
-                         .sparse_links = true,
-                         .patience = BALLOTS_UNTIL_STUCK * ballot_time(settings, ctx->pool),
-                         .measured = dlab_paxos_driver_measured };
-    if (ctx->port != NULL) dlab_paxos_component_attach(&component, &trial);
+    dlab_core core;
+    core_config counted;
+    dlab_disks disks;
+    dlab_paxos_component component;
     dlab_paxos_parcels parcels;
-    if (has_long_snapshots(&group)) dlab_paxos_parcels_attach(&parcels, &core, &trial.world);
-    const dlab_trial_series series = dlab_paxos_series(interval_of(settings, ctx->pool));
-    const int code = dlab_trial_run_with(&trial, &series, ctx);
-    if (single) measured->trial.success_ratio = dlab_paxos_driver_success(driver, &trial.world);
-    if (code == DLAB_OK && ctx->port != NULL) dlab_paxos_component_end(&component);
-    if (has_long_snapshots(&group) && !group.has_machines)
-        dlab_refuse_if_exhausted(ctx, (double)group.clients.keys * trial.servers, "copies of keys",
+    dlab_trial trial;
+    dlab_trial_series series;
+} run_state;
+
+static __attribute__((noinline)) int open_run(run_state *state, const params *settings, metrics *measured,
+                                              dlab_ctx *ctx)
+{
+    dlab_paxos_group *group = &state->group;
+    *group = group_of(settings);
+    if (open_group(group, settings, &state->backoff, &state->rule, ctx)) return ctx->err.code;
+    if (ctx->port != NULL && !dlab_faults_has(settings->trial.faults, ctx->pool, 1u << DLAB_FAULT_DISK_ROT))
+        dlab_paxos_component_fit_rings(group, &ctx->port->demand);
+    state->core = dlab_paxos_core(group);
+    state->component =
+        (dlab_paxos_component){ .group = group,
+                                .core = &state->core,
+                                .driver = { .group = group,
+                                            .metrics = &measured->paxos,
+                                            .latency = &measured->trial.latency,
+                                            .stagger = settings->stagger,
+                                            .duration_ns = dlab_ns(settings->trial.duration) } };
+    dlab_paxos_driver *driver = &state->component.driver;
+    group->ignored = driver->ignored;
+    /* With a single sector, no write is torn. That models a log that drops records with bad checksums. */
+    state->disks = (dlab_disks){ .fsync = settings->fsync,
+                                 .fsync_spread = settings->fsync_spread,
+                                 .group_commit = true,
+                                 .disk_capacity = INFINITY,
+                                 .sector = DLAB_DISK_BYTES_MAX };
+    const bool single = settings->paxos.protocol == DLAB_PAXOS_SINGLE;
+    state->counted = (core_config){ *group, driver, state->core.step };
+    if (single) {
+        state->core.config = &state->counted;
+        state->core.step = counted_step;
+    }
+    state->trial =
+        (dlab_trial){ .params = &settings->trial,
+                      .core = &state->core,
+                      .servers = group->clients.servers,
+                      .clients = single ? NULL : &group->clients,
+                      .linearizable = single ? -1 : DLAB_PAXOS_BROKEN_LINEARIZABLE,
+                      .progress = expects_progress(settings, ctx->pool) ? DLAB_PAXOS_BROKEN_PROGRESS : -1,
+                      .metrics = &measured->trial,
+                      .violations = &measured->invariants,
+                      .arg = driver,
+                      .begin = dlab_paxos_driver_begin,
+                      .on_output = dlab_paxos_driver_output,
+                      .after = dlab_paxos_driver_after,
+                      .done = single ? dlab_paxos_driver_done : NULL,
+                      .open = single ? dlab_paxos_driver_open : NULL,
+                      .heal = dlab_paxos_driver_heal,
+                      .heals_last = single,
+                      .disks = dlab_takes_time(&settings->fsync) ? &state->disks : NULL,
+                      .costs = &settings->costs,
+                      .leases = dlab_paxos_lease_roles(group),
+                      .parks_timers = true,
+                      .sparse_links = true,
+                      .patience = BALLOTS_UNTIL_STUCK * ballot_time(settings, ctx->pool),
+                      .measured = dlab_paxos_driver_measured };
+    if (ctx->port != NULL) dlab_paxos_component_attach(&state->component, &state->trial);
+    if (has_long_snapshots(group))
+        dlab_paxos_parcels_attach(&state->parcels, &state->core, &state->trial.world);
+    state->series = dlab_paxos_series(interval_of(settings, ctx->pool));
+    return DLAB_OK;
+}
+
+static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
+{
+    metrics *measured = metrics_;
+    run_state *state = dlab_alloc(ctx, 1, sizeof *state);
+    if (state == NULL || open_run(state, params_, measured, ctx)) return ctx->err.code;
+    const dlab_paxos_group *group = &state->group;
+    dlab_trial *trial = &state->trial;
+    const int code = dlab_trial_run_with(trial, &state->series, ctx);
+    if (group->params.protocol == DLAB_PAXOS_SINGLE)
+        measured->trial.success_ratio = dlab_paxos_driver_success(&state->component.driver, &trial->world);
+    if (code == DLAB_OK && ctx->port != NULL) dlab_paxos_component_end(&state->component);
+    if (has_long_snapshots(group) && !group->has_machines)
+        dlab_refuse_if_exhausted(ctx, (double)group->clients.keys * trial->servers, "copies of keys",
                                  "lower keys, acceptors or proposers");
-    return dlab_trial_close(&trial, code ? ctx->err.code : DLAB_OK);
+    return dlab_trial_close(trial, code ? ctx->err.code : DLAB_OK);
 }
 
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)

@@ -206,8 +206,14 @@ typedef struct dlab_paxos_group {
      * state. */
     uint32_t machine_bytes, ring_offset, durable, rounds_offset, state_bytes;
     uint32_t first_acceptor, proposer_offset, peers_offset, voter_offset, turn_offset;
+    /* These, like rounds_offset and peers_offset, count from proposer_offset. */
+    uint32_t proposer_machine_offset, proposer_ring_offset, live_offset;
+    uint32_t stored_slots; /* the first slots of a ring, for which a state has space; see log_growth.h */
+    uint32_t remembered;   /* how many recent decrees the check of agreement remembers */
 } dlab_paxos_group;
 void dlab_paxos_lay_out(dlab_paxos_group *group);
+/* Lay out the states of Multi-Paxos again, with space for this many slots. Fewer than `window` need machines. */
+void dlab_paxos_store_slots(dlab_paxos_group *group, uint32_t slots);
 
 extern const dlab_trace_schema dlab_paxos_schema;
 

@@ -31,9 +31,8 @@ static void read_output(const dlab_trial *trial, const dlab_input *cause, const 
         probed->first = paxos_index(message);
         probed->count = message->length / (uint32_t)sizeof(paxos_entry);
     }
-    /* On the disk, the acceptor's ring of votes lies between its snapshot and the proposer's ballot. */
-    const bool writes_votes = output->kind == DLAB_PERSIST && output->offset >= group->ring_offset &&
-                              output->offset < group->proposer_offset;
+    /* The acceptor's ring of votes is the last part of the disk. */
+    const bool writes_votes = output->kind == DLAB_PERSIST && output->offset >= group->ring_offset;
     if (writes_votes) probed->logged_entries = (double)output->length / sizeof(paxos_entry);
 }
 

@@ -47,7 +47,7 @@ static void show_log(const dlab_paxos_group *group, const dlab_shown *shown)
     const dlab_place slots = DLAB_PLACE("slots", shown->node);
     const paxos_voter *voter = (const void *)((const unsigned char *)shown->state + group->voter_offset);
     uint32_t last = voter->last;
-    for (uint32_t i = 0; shown->down && i < group->window; i++)
+    for (uint32_t i = 0; shown->down && i < group->stored_slots; i++)
         if (ring[i].index > last) last = ring[i].index;
     dlab_scene_state(shown->scene, shown->time, shown->node, "promised=%u", log->ballot);
     dlab_scene_remove_range(shown->scene, shown->time, slots, (int64_t)last + 1, INT64_MAX, DLAB_ITEM_LOST);

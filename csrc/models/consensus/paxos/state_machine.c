@@ -108,6 +108,37 @@ void dlab_paxos_log_step(const dlab_paxos_group *group, uint32_t node, void *sta
     }
 }
 
+/* Separate roles have a log's head, its registers and its ring, and then their volatile state.
+ *
+ * A machine has the acceptor's head and registers, the proposer's head, and the acceptor's ring. So the ballots
+ * of both are durable, and the durable part can grow at its end. The rest of the proposer follows, then the
+ * acceptor's volatile state, and the proposer's ring comes last. */
+void dlab_paxos_store_slots(dlab_paxos_group *group, uint32_t slots)
+{
+    const uint32_t head_bytes = sizeof(paxos_log), ring_bytes = slots * (uint32_t)sizeof(paxos_entry);
+    const uint32_t snapshot_bytes = head_bytes + group->machine_bytes;
+    const bool has_machines = group->has_machines;
+    group->stored_slots = slots;
+    group->proposer_offset = has_machines ? snapshot_bytes : 0;
+    group->ring_offset = snapshot_bytes + (has_machines ? head_bytes : 0);
+    group->durable = group->ring_offset + ring_bytes;
+    group->proposer_machine_offset = head_bytes + (has_machines ? ring_bytes : 0);
+    group->live_offset = snapshot_bytes + ring_bytes;
+    group->rounds_offset = group->live_offset + (uint32_t)sizeof(paxos_live) +
+                           (group->clients.clients + 1) / 2 * 2 * (uint32_t)sizeof(uint32_t);
+    group->peers_offset = group->rounds_offset + group->rounds * (uint32_t)sizeof(paxos_renewal);
+    const uint32_t proposer_end = group->proposer_offset + group->peers_offset +
+                                  (uint32_t)group->params.acceptors * (uint32_t)sizeof(paxos_peer);
+    const uint32_t flag_bytes = sizeof(uint64_t); /* one flag, padded */
+    group->voter_offset = has_machines ? proposer_end + flag_bytes : group->durable;
+    const uint32_t voter_end = group->voter_offset + (uint32_t)sizeof(paxos_voter) + ((slots + 7) & ~7u);
+    group->turn_offset = has_machines || proposer_end > voter_end ? proposer_end : voter_end;
+    group->proposer_ring_offset = has_machines ? voter_end - group->proposer_offset : group->ring_offset;
+    group->state_bytes = has_machines ? voter_end + ring_bytes : group->turn_offset + flag_bytes;
+    const size_t client_bytes = (dlab_client_bytes(&group->clients) + 7) & ~(size_t)7;
+    if (client_bytes > group->state_bytes) group->state_bytes = (uint32_t)client_bytes;
+}
+
 void dlab_paxos_lay_out(dlab_paxos_group *group)
 {
     dlab_client_rules *rules = &group->clients;
@@ -123,29 +154,14 @@ void dlab_paxos_lay_out(dlab_paxos_group *group)
         group->state_bytes = sizeof(paxos_proposer);
         return;
     }
-    const size_t client_bytes = (dlab_client_bytes(rules) + 7) & ~(size_t)7;
     if (group->params.protocol == DLAB_PAXOS_CAS) {
+        const size_t client_bytes = (dlab_client_bytes(rules) + 7) & ~(size_t)7;
         dlab_paxos_register_lay_out(group);
         if (client_bytes > group->state_bytes) group->state_bytes = (uint32_t)client_bytes;
         return;
     }
     group->machine_bytes =
         (uint32_t)(rules->keys * sizeof(paxos_register) + rules->clients * sizeof(paxos_session));
-    group->ring_offset = (uint32_t)sizeof(paxos_log) + group->machine_bytes;
-    group->durable = group->ring_offset + group->window * (uint32_t)sizeof(paxos_entry);
-    group->rounds_offset = group->durable + (uint32_t)sizeof(paxos_live) +
-                           (rules->clients + 1) / 2 * 2 * (uint32_t)sizeof(uint32_t);
-    group->peers_offset = group->rounds_offset + group->rounds * (uint32_t)sizeof(paxos_renewal);
-
-    /* A machine's state holds the acceptor's log, then the proposer, then the acceptor's volatile state. So
-     * the proposer's ballot directly follows the log, and is durable too. */
-    const uint32_t proposer_bytes =
-        group->peers_offset + (uint32_t)group->params.acceptors * (uint32_t)sizeof(paxos_peer);
-    group->proposer_offset = group->has_machines ? group->durable : 0;
-    group->voter_offset = group->durable + (group->has_machines ? proposer_bytes : 0);
-    group->state_bytes = group->voter_offset + (uint32_t)sizeof(paxos_voter) + ((group->window + 7) & ~7u);
-    if (proposer_bytes > group->state_bytes) group->state_bytes = proposer_bytes;
-    group->turn_offset = group->state_bytes;
-    group->state_bytes += (uint32_t)sizeof(uint64_t); /* one flag, padded */
-    if (client_bytes > group->state_bytes) group->state_bytes = (uint32_t)client_bytes;
+    group->remembered = 4 * group->window;
+    dlab_paxos_store_slots(group, group->window);
 }
