@@ -18,7 +18,7 @@
 #include "models/replication/leader_follower_store/internal.h"
 
 enum {
-    WRITES_FIRST = 4096,
+    WRITES_FIRST = 256,
     WRITES_MAX = 1 << 27,
     /* Upper limit on the initial capacity of the logs. */
     EXPECTED_MAX = DLAB_LEADER_FOLLOWER_STORE_LOG_MAX / 16 * 15,

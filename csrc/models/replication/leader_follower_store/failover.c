@@ -71,7 +71,8 @@ void dlab_leader_follower_store_adopt(const step_context *step, uint32_t epoch, 
         dlab_cancel_timer(step->out, DLAB_LEADER_FOLLOWER_STORE_BEAT);
         dlab_cancel_timer(step->out, DLAB_LEADER_FOLLOWER_STORE_LAPSE);
         dlab_cancel_timer(step->out, DLAB_LEADER_FOLLOWER_STORE_GO_ON);
-        memset(leader_follower_pendings(step), 0, step->store->pending * sizeof(leader_follower_pending));
+        memset(leader_follower_pendings(step), 0,
+               leader_follower_pendings_used(step->store) * sizeof(leader_follower_pending));
         memset(leader_follower_peers(step), 0, step->store->servers * sizeof(leader_follower_peer));
         /* With ack_level=memory a leader has unwritten entries, but a follower writes all that it has. */
         dlab_leader_follower_store_save(step, live->written + 1, live->end);

@@ -192,10 +192,10 @@ static void lay_out(dlab_leader_follower_store *store)
     store->peers_offset = at += sizeof(leader_follower_live);
     store->workers_offset = at += store->servers * sizeof(leader_follower_peer);
     store->table_offset = at += workers;
-    store->pending_offset = at += keys;
-    store->beats_offset = at += store->pending * sizeof(leader_follower_pending);
+    store->beats_offset = at += keys;
     store->waits_offset = at += store->rounds * sizeof(int64_t);
-    store->server_bytes = at + sizeof(leader_follower_wait);
+    store->pending_offset = at += sizeof(leader_follower_wait);
+    store->server_bytes = at + leader_follower_pendings_used(store) * sizeof(leader_follower_pending);
 }
 
 dlab_leader_follower_store dlab_leader_follower_store_of(const dlab_leader_follower_store_params *settings,
@@ -250,8 +250,9 @@ void dlab_leader_follower_store_set_timing(dlab_leader_follower_store *store,
         store->brief_ns = dlab_ns(timing->retry_delay);
     }
     if (store->delay_ns == 0 && !dates_unshipped) return;
-    store->stamps_offset = store->server_bytes;
-    store->server_bytes += store->capacity * sizeof(int64_t);
+    /* Only the last part of a state can grow, so the pending writes now get their whole ring. */
+    store->stamps_offset = store->pending_offset + store->pending * sizeof(leader_follower_pending);
+    store->server_bytes = store->stamps_offset + store->capacity * sizeof(int64_t);
 }
 
 void dlab_leader_follower_store_set_capacity(dlab_leader_follower_store *store, uint32_t capacity)

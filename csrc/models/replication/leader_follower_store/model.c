@@ -205,19 +205,27 @@ static double failover_time(const params *p)
 
 typedef struct run_state { /* the trial's `arg`; the driver's hooks rely on the driver being first */
     dlab_leader_follower_store_component component;
-    const params *params;
-    dlab_trial *trial;
     bool calm;
+    /* A host may nest many runs on one stack, so all of this is in the arena. */
+    params placed;
+    dlab_trial_params trial_params;
+    dlab_leader_follower_store store;
+    dlab_sampler samplers[4];
+    dlab_core core;
+    dlab_client_rules rules;
+    dlab_disks disks;
+    dlab_staleness stale;
+    dlab_trial trial;
 } run_state;
 
 static int begin(void *arg, dlab_world *world)
 {
     run_state *run = arg;
-    if (dlab_leader_follower_store_connect(run->component.store, world, &run->params->client_delay,
-                                           &run->params->client_driver))
+    if (dlab_leader_follower_store_connect(run->component.store, world, &run->placed.client_delay,
+                                           &run->placed.client_driver))
         return world->ctx->err.code;
     world->check_when = dlab_leader_follower_store_check_when(world->ghost);
-    dlab_leader_follower_store_driver_count_directly(&run->component.driver, run->trial);
+    dlab_leader_follower_store_driver_count_directly(&run->component.driver, &run->trial);
     if (run->calm) return dlab_leader_follower_store_run_calm(&run->component.driver, world);
     return dlab_leader_follower_store_driver_begin(&run->component.driver, world);
 }
@@ -226,9 +234,9 @@ static int heal(void *arg, dlab_world *world)
 {
     run_state *run = arg;
     /* A follower that catches up only because the faults are lifted does not count for the lag. */
-    if (dlab_trial_is_disturbed(run->trial)) run->component.driver.lag_until = -1;
+    if (dlab_trial_is_disturbed(&run->trial)) run->component.driver.lag_until = -1;
     return dlab_leader_follower_store_driver_heal(&run->component.driver, world,
-                                                  dlab_ns(run->params->heal_time));
+                                                  dlab_ns(run->placed.heal_time));
 }
 
 static void account_for_stall(const params *p, dlab_ctx *ctx)
@@ -247,75 +255,68 @@ static dlab_disks disks_of(const params *p)
                          .sector = 512 };
 }
 
-static int run_trial(const params *p, metrics *measured, dlab_ctx *ctx)
+static __attribute__((noinline)) int open_trial(run_state *run, metrics *measured, dlab_ctx *ctx)
 {
-    const dlab_trial_params trial_params = trial_params_of(p);
-    dlab_leader_follower_store c = store_of(p, ctx->port, ctx->pool);
-    dlab_sampler samplers[4];
-    uint16_t *beside = dlab_alloc(ctx, c.applications, sizeof *beside);
-    if (beside == NULL || open_store(p, &c, samplers, ctx)) return ctx->err.code;
-    dlab_leader_follower_store_skip_unused(&c, &trial_params, &p->client_delay, &p->costs, ctx);
-    for (uint32_t k = 0; k < c.applications; k++) beside[k] = (uint16_t)(k % c.copies);
-    dlab_core core = dlab_leader_follower_store_core(&c);
-    const dlab_client_rules rules = { .servers = c.servers,
-                                      .clients = c.slots * c.applications,
+    const params *p = &run->placed;
+    run->trial_params = trial_params_of(p);
+    dlab_leader_follower_store *c = &run->store;
+    *c = store_of(p, ctx->port, ctx->pool);
+    uint16_t *beside = dlab_alloc(ctx, c->applications, sizeof *beside);
+    if (beside == NULL || open_store(p, c, run->samplers, ctx)) return ctx->err.code;
+    dlab_leader_follower_store_skip_unused(c, &run->trial_params, &p->client_delay, &p->costs, ctx);
+    for (uint32_t k = 0; k < c->applications; k++) beside[k] = (uint16_t)(k % c->copies);
+    run->core = dlab_leader_follower_store_core(c);
+    run->rules = (dlab_client_rules){ .servers = c->servers,
+                                      .clients = c->slots * c->applications,
                                       .keys = (uint32_t)p->store.keys,
                                       .timers = DLAB_LEADER_FOLLOWER_STORE_THINK,
                                       .notes = DLAB_LEADER_FOLLOWER_STORE_INVOKES };
-    const dlab_disks disks = disks_of(p);
-    dlab_staleness stale = { .lost = 0 };
-    run_state run = { .params = p, .component = { .store = &c, .core = &core } };
-    run.calm = p->bug == BUG_NONE && dlab_leader_follower_store_is_calm(&c, &trial_params, &p->client_delay);
-    dlab_leader_follower_store_driver *driver = &run.component.driver;
+    run->disks = disks_of(p);
+    run->component.store = c;
+    run->component.core = &run->core;
+    run->calm =
+        p->bug == BUG_NONE && dlab_leader_follower_store_is_calm(c, &run->trial_params, &p->client_delay);
+    dlab_leader_follower_store_driver *driver = &run->component.driver;
     *driver = (dlab_leader_follower_store_driver){ .params = &p->driver,
-                                                   .store = &c,
-                                                   .rules = &rules,
+                                                   .store = c,
+                                                   .rules = &run->rules,
                                                    .metrics = &measured->store,
                                                    .from = dlab_ns(p->warmup),
                                                    .healed_at = dlab_ns(p->duration),
                                                    .until = dlab_ns(p->duration) };
     if (dlab_leader_follower_store_driver_open(driver, ctx)) return ctx->err.code;
-    dlab_trial trial = { .params = &trial_params,
-                         .core = &core,
-                         .servers = c.servers,
-                         .beside = p->driver.beside_servers ? beside : NULL,
-                         .disks = c.durable_at_once ? NULL : &disks,
-                         .costs = &p->costs,
-                         .clients = &rules,
-                         .watch = { .gap = INT64_MAX,
-                                    .staleness = &stale,
-                                    .write_latency = &measured->store.write_latency,
-                                    .speaker = dlab_leader_follower_store_driver_speaker,
-                                    .speaker_arg = driver },
-                         .linearizable = (c.invariants >> DLAB_LEADER_FOLLOWER_STORE_LINEARIZABLE & 1) != 0
-                                             ? DLAB_LEADER_FOLLOWER_STORE_LINEARIZABLE
-                                             : -1,
-                         .progress = -1,
-                         .metrics = &measured->trial,
-                         .violations = &measured->invariants,
-                         .arg = &run,
-                         .begin = begin,
-                         .on_output = dlab_leader_follower_store_driver_output,
-                         .on_event = dlab_leader_follower_store_driver_event,
-                         .after = c.keeps_leader ? NULL : dlab_leader_follower_store_driver_after,
-                         .heal = heal,
-                         .open = dlab_leader_follower_store_driver_open_work,
-                         .longest_wait = failover_time(p) + dlab_seconds(c.delay_ns + c.long_ns),
-                         .done = dlab_leader_follower_store_driver_recovered,
-                         .parks_timers = !run.calm,
-                         .measured = dlab_leader_follower_store_driver_measured };
-    driver->watch = &trial.watch;
-    run.trial = &trial;
-    if (ctx->port != NULL && dlab_leader_follower_store_attach(&run.component, &trial)) return ctx->err.code;
-    int code = dlab_trial_run(&trial, ctx);
-    if (code == DLAB_OK) {
-        account_for_stall(p, ctx);
-        dlab_leader_follower_store_driver_forget_unheld(driver, &trial.world);
-        dlab_leader_follower_store_component_end(&run.component);
-        code = dlab_leader_follower_store_driver_end(driver);
-    }
-    measured->store.stale_fraction = stale.stale_fraction;
-    return dlab_trial_close(&trial, code);
+    run->trial =
+        (dlab_trial){ .params = &run->trial_params,
+                      .core = &run->core,
+                      .servers = c->servers,
+                      .beside = p->driver.beside_servers ? beside : NULL,
+                      .disks = c->durable_at_once ? NULL : &run->disks,
+                      .costs = &p->costs,
+                      .clients = &run->rules,
+                      .watch = { .gap = INT64_MAX,
+                                 .staleness = &run->stale,
+                                 .write_latency = &measured->store.write_latency,
+                                 .speaker = dlab_leader_follower_store_driver_speaker,
+                                 .speaker_arg = driver },
+                      .linearizable = (c->invariants >> DLAB_LEADER_FOLLOWER_STORE_LINEARIZABLE & 1) != 0
+                                          ? DLAB_LEADER_FOLLOWER_STORE_LINEARIZABLE
+                                          : -1,
+                      .progress = -1,
+                      .metrics = &measured->trial,
+                      .violations = &measured->invariants,
+                      .arg = run,
+                      .begin = begin,
+                      .on_output = dlab_leader_follower_store_driver_output,
+                      .on_event = dlab_leader_follower_store_driver_event,
+                      .after = c->keeps_leader ? NULL : dlab_leader_follower_store_driver_after,
+                      .heal = heal,
+                      .open = dlab_leader_follower_store_driver_open_work,
+                      .longest_wait = failover_time(p) + dlab_seconds(c->delay_ns + c->long_ns),
+                      .done = dlab_leader_follower_store_driver_recovered,
+                      .parks_timers = !run->calm,
+                      .measured = dlab_leader_follower_store_driver_measured };
+    driver->watch = &run->trial.watch;
+    return ctx->port != NULL ? dlab_leader_follower_store_attach(&run->component, &run->trial) : DLAB_OK;
 }
 
 static uint32_t servers_of(const params *p)
@@ -323,15 +324,31 @@ static uint32_t servers_of(const params *p)
     return (uint32_t)(1 + p->store.followers + p->store.witnesses);
 }
 
+/* Copy the parameters, with the applications in their places. */
+static __attribute__((noinline)) int place_applications(params *placed, const params *given, dlab_ctx *ctx)
+{
+    *placed = *given;
+    if (placed->own_connections) placed->client_delay = placed->delay;
+    const dlab_network network = trial_params_of(placed).network;
+    return dlab_leader_follower_store_fill_groups(&placed->driver.applications, &network, servers_of(placed),
+                                                  ctx);
+}
+
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
-    params placed = *(const params *)params_;
-    if (placed.own_connections) placed.client_delay = placed.delay;
-    const dlab_network network = trial_params_of(&placed).network;
-    if (dlab_leader_follower_store_fill_groups(&placed.driver.applications, &network, servers_of(&placed),
-                                               ctx))
+    metrics *measured = metrics_;
+    run_state *state = dlab_alloc(ctx, 1, sizeof *state);
+    if (state == NULL || place_applications(&state->placed, params_, ctx) || open_trial(state, measured, ctx))
         return ctx->err.code;
-    return run_trial(&placed, metrics_, ctx);
+    int code = dlab_trial_run(&state->trial, ctx);
+    if (code == DLAB_OK) {
+        account_for_stall(&state->placed, ctx);
+        dlab_leader_follower_store_driver_forget_unheld(&state->component.driver, &state->trial.world);
+        dlab_leader_follower_store_component_end(&state->component);
+        code = dlab_leader_follower_store_driver_end(&state->component.driver);
+    }
+    measured->store.stale_fraction = state->stale.stale_fraction;
+    return dlab_trial_close(&state->trial, code);
 }
 
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)

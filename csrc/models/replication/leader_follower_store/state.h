@@ -178,4 +178,10 @@ typedef struct leader_follower_application {
     leader_follower_session sessions[];
 } leader_follower_application;
 
+/* The slots of the ring of pending writes that the positions of the log can reach. */
+static inline uint32_t leader_follower_pendings_used(const dlab_leader_follower_store *store)
+{
+    return store->capacity < store->pending ? store->capacity + 1 : store->pending;
+}
+
 #endif
