@@ -295,8 +295,7 @@ static __attribute__((noinline)) int open_run(run_state *state, const params *se
     dlab_paxos_group *group = &state->group;
     *group = group_of(settings);
     if (open_group(group, settings, &state->backoff, &state->rule, ctx)) return ctx->err.code;
-    if (ctx->port != NULL && !dlab_faults_has(settings->trial.faults, ctx->pool, 1u << DLAB_FAULT_DISK_ROT))
-        dlab_paxos_component_fit_rings(group, &ctx->port->demand);
+    if (ctx->port != NULL) dlab_paxos_component_fit_rings(group, &ctx->port->demand);
     state->core = dlab_paxos_core(group);
     state->component =
         (dlab_paxos_component){ .group = group,

@@ -212,7 +212,8 @@ typedef struct dlab_paxos_group {
     uint32_t remembered;   /* how many recent decrees the check of agreement remembers */
 } dlab_paxos_group;
 void dlab_paxos_lay_out(dlab_paxos_group *group);
-/* Lay out the states of Multi-Paxos again, with space for this many slots. Fewer than `window` need machines. */
+/* Lay out the states of Multi-Paxos again, with space for this many slots. Only machines can have fewer
+ * than `window`. */
 void dlab_paxos_store_slots(dlab_paxos_group *group, uint32_t slots);
 
 extern const dlab_trace_schema dlab_paxos_schema;

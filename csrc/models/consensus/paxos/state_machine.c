@@ -4,8 +4,8 @@
 
 /* --- Registers and sessions */
 
-/* A read costs work where it is answered. A write has just been marked, unless it is repeated: then its answer
- * has no work, but must not overtake that of the first. */
+/* A read costs work where it is answered. A write has just been marked, unless it is repeated: then its
+ * answer has no work, but must not overtake that of the first. */
 static void wait_for_work(dlab_outputs *out, unsigned kind)
 {
     const bool reads = kind == DLAB_CLIENT_READ;
@@ -27,6 +27,15 @@ void dlab_paxos_log_answer(const log_step_context *step, uint32_t client, uint32
         result->wire += step->group->value_size;
 }
 
+/* Both roles of a leader's machine execute an entry, but only the first has work with it. */
+static bool is_new_to_machine(const log_step_context *step)
+{
+    const ptrdiff_t to_proposer = step->group->proposer_offset;
+    const unsigned char *own = (const unsigned char *)step->log;
+    const paxos_log *other = (const void *)(step->live != NULL ? own - to_proposer : own + to_proposer);
+    return !step->group->has_machines || other->applied < step->log->applied;
+}
+
 /* Execute the next entry. A command that is in the log twice is executed only once, because its client's
  * session remembers the sequence number. */
 uint32_t dlab_paxos_log_execute(const log_step_context *step)
@@ -38,7 +47,8 @@ uint32_t dlab_paxos_log_execute(const log_step_context *step)
     paxos_register *target = &log_registers(step)[PAXOS_KEY(entry)];
     const bool fails = entry->kind == DLAB_CLIENT_CAS && target->value != paxos_expected(entry->value);
     const bool writes = entry->kind != DLAB_CLIENT_READ && !fails;
-    if (entry->kind != DLAB_CLIENT_READ) dlab_execute(step->out, 0, 1, false);
+    if (step->out->counts_work && entry->kind != DLAB_CLIENT_READ && is_new_to_machine(step))
+        dlab_execute(step->out, 0, 1, false);
     if (writes) *target = (paxos_register){ (uint32_t)paxos_written(entry->value), entry->index };
     *log_session(step, entry->client) =
         (paxos_session){ target->value, entry->index, entry->sequence, fails };
@@ -110,8 +120,8 @@ void dlab_paxos_log_step(const dlab_paxos_group *group, uint32_t node, void *sta
 
 /* Separate roles have a log's head, its registers and its ring, and then their volatile state.
  *
- * A machine has the acceptor's head and registers, the proposer's head, and the acceptor's ring. So the ballots
- * of both are durable, and the durable part can grow at its end. The rest of the proposer follows, then the
+ * A machine has the acceptor's head and registers, the proposer's head, and the acceptor's ring. So both
+ * ballots are durable, and the durable part can grow at its end. The rest of the proposer follows, then the
  * acceptor's volatile state, and the proposer's ring comes last. */
 void dlab_paxos_store_slots(dlab_paxos_group *group, uint32_t slots)
 {
