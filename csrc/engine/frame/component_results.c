@@ -24,11 +24,16 @@ int dlab_component_emit_metrics(dlab_ctx *ctx, int table, const dlab_component_r
     for (row.metric = 0; row.metric < metrics->count; row.metric++) {
         const dlab_field *field = &metrics->fields[row.metric];
         if (run->passes_on != NULL && !run->passes_on(run->setup, field)) continue;
-        const void *at = (const char *)run->result->metrics + field->offset;
         (void)snprintf(row.name.text, sizeof row.name.text, "%s", field->name);
-        row.value = dlab_metric_as_ratio(field, run->result->metrics);
+        row.value = (dlab_ratio){ 0 };
         dlab_histogram_clear(&row.values);
-        if (field->type == DLAB_HISTOGRAM) dlab_histogram_merge(&row.values, at, run->result->buckets);
+        for (size_t k = 0; k <= run->further_results; k++) {
+            const dlab_setup_result *result = &run->result[k];
+            const dlab_ratio value = dlab_metric_as_ratio(field, result->metrics);
+            dlab_ratio_add(&row.value, value.num, value.den);
+            const void *at = (const char *)result->metrics + field->offset;
+            if (field->type == DLAB_HISTOGRAM) dlab_histogram_merge(&row.values, at, result->buckets);
+        }
         if (dlab_emit(ctx, table, &row)) break;
     }
     return ctx->err.code;

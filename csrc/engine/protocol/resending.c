@@ -44,7 +44,7 @@ static double backlog_ns(const dlab_world *world, uint32_t server)
     const dlab_card *card = world->machines->at[server].card;
     const double at_card = card[DLAB_SENDING].waiting_ns + card[DLAB_RECEIVING].waiting_ns;
     if (!node->processes || node->waiting == 0) return at_card;
-    const double processing = dlab_distribution_mean(&world->setup->costs->processing, world->ctx->pool);
+    const double processing = dlab_distribution_mean(world->machines->processing, world->ctx->pool);
     return at_card + node->waiting * node->slow * processing * 1e9;
 }
 

@@ -373,10 +373,20 @@ void dlab_paths_hold(dlab_world *world, uint32_t node, int resource, int64_t unt
     machine->stopped_ns += until - now;
 }
 
-void dlab_paths_resume(dlab_world *world, uint32_t node)
+dlab_cause dlab_paths_await_workers(dlab_world *world, uint32_t machine, int64_t until)
+{
+    return add_wait_of_step(world, machine, DLAB_RESOURCE_WORKERS, until);
+}
+
+void dlab_paths_continue(dlab_world *world, dlab_cause cause)
 {
     note_sent_messages(world);
-    world->paths->current = node < world->fault_nodes ? world->paths->at[node].held : 0;
+    world->paths->current = cause;
+}
+
+void dlab_paths_resume(dlab_world *world, uint32_t node)
+{
+    dlab_paths_continue(world, node < world->fault_nodes ? world->paths->at[node].held : 0);
 }
 
 /* --- Requests */

@@ -50,6 +50,11 @@ void dlab_paths_write(dlab_world *world, uint32_t machine, int64_t durable_at);
 void dlab_paths_hold(dlab_world *world, uint32_t node, int resource, int64_t until);
 void dlab_paths_resume(dlab_world *world, uint32_t node);
 
+/* An output of the step under way waits for a machine's workers, and the node goes on. Later, what is sent
+ * has the cause that the first function has returned. */
+dlab_cause dlab_paths_await_workers(dlab_world *world, uint32_t machine, int64_t until);
+void dlab_paths_continue(dlab_world *world, dlab_cause cause);
+
 /* A message begins to wait for a network card, and that of this machine is done with it at `until`. */
 void dlab_paths_enter_card(dlab_world *world, uint32_t message_id);
 void dlab_paths_leave_card(dlab_world *world, uint32_t message_id, uint32_t machine, int64_t until);

@@ -154,52 +154,67 @@ static int reserve_bytes(dlab_disk *d, uint32_t length, dlab_ctx *ctx)
     return DLAB_OK;
 }
 
-double dlab_disk_draw_latency(dlab_disk *d)
+static double draw_latency(dlab_disk *d)
 {
     const double latency = (double)dlab_sample_ns(&d->fsync, &d->rng) * d->slow;
     if (d->p->fsync_spread == 0) return latency;
     return latency * (1 + d->p->fsync_spread * (2 * dlab_rng_unit(&d->rng) - 1));
 }
 
-/* Begin `count` fsyncs of the same latency in a row at `start`, and return the time at which they end. */
-static int64_t fsync_from(dlab_disk *d, int64_t start, double count)
+/* The end of work that could begin at `start`. A device that syncs one log at a time may delay it. */
+static int64_t use_device(dlab_disk *d, int64_t start, double ns)
 {
-    const double each = dlab_disk_draw_latency(d), latency = each * count;
-    if (each > 0) d->latency_ns = each;
-    d->last_bytes = 0;
-    d->fsyncs++;
+    if (d->device_free_at != NULL && *d->device_free_at > start) start = *d->device_free_at;
+    const int64_t end = ns < (double)(DLAB_TIME_MAX - start) ? start + (int64_t)ns : DLAB_TIME_MAX;
+    if (d->device_free_at != NULL) *d->device_free_at = end;
+    return end;
+}
+
+int64_t dlab_disk_sync_other_file(dlab_disk *d, int64_t now) { return use_device(d, now, draw_latency(d)); }
+
+static dlab_fsync_queue *queue_of(dlab_disk *d)
+{
+    return d->shared_queue != NULL ? d->shared_queue : &d->queue;
+}
+
+/* Begin `count` fsyncs of the same latency in a row at `start`, and return the time at which they end. */
+static int64_t fsync_from(dlab_disk *d, dlab_fsync_queue *queue, int64_t start, double count)
+{
+    const double each = draw_latency(d), latency = each * count;
+    if (each > 0) queue->latency_ns = each;
+    queue->last_bytes = 0;
+    queue->fsyncs++;
     d->all_fsyncs += count;
-    d->lie =
+    queue->lie =
         dlab_coin(d->chooser, &d->faults, dlab_disk_coin(d, DLAB_COIN_FSYNC_LIE, d->count), d->p->fsync_lie);
-    if (!(latency < (double)(DLAB_TIME_MAX - start))) return DLAB_TIME_MAX;
-    return start + (latency > 0 ? (int64_t)(latency + 0.5) : 0);
+    return use_device(d, start, latency <= 0 ? 0 : latency + 0.5);
 }
 
 /* The end of the fsync that a write issued now waits for. */
-static int64_t join_fsync(dlab_disk *d, int64_t now)
+static int64_t join_fsync(dlab_disk *d, dlab_fsync_queue *queue, int64_t now)
 {
-    if (d->batch_until != 0 && now >= d->busy_until) {
-        d->busy_until = d->batch_until;
-        d->batch_until = 0;
+    if (queue->batch_until != 0 && now >= queue->busy_until) {
+        queue->busy_until = queue->batch_until;
+        queue->batch_until = 0;
     }
-    if (now >= d->busy_until) return d->busy_until = fsync_from(d, now, 1);
-    if (!d->p->group_commit) return d->busy_until = fsync_from(d, d->busy_until, 1);
-    if (d->batch_until == 0) d->batch_until = fsync_from(d, d->busy_until, 1);
-    return d->batch_until;
+    if (now >= queue->busy_until) return queue->busy_until = fsync_from(d, queue, now, 1);
+    if (!d->p->group_commit) return queue->busy_until = fsync_from(d, queue, queue->busy_until, 1);
+    if (queue->batch_until == 0) queue->batch_until = fsync_from(d, queue, queue->busy_until, 1);
+    return queue->batch_until;
 }
 
 /* The time at which a write of this weight is durable. What does not fit into its fsync takes further ones,
  * and later writes can join the last of these. */
-static int64_t fill_fsyncs(dlab_disk *d, int64_t now, uint32_t weight)
+static int64_t fill_fsyncs(dlab_disk *d, dlab_fsync_queue *queue, int64_t now, uint32_t weight)
 {
-    const int64_t first_end = join_fsync(d, now);
-    d->last_bytes += weight;
-    if (d->last_bytes <= d->fsync_bytes) return first_end;
-    const double rest = d->last_bytes - d->fsync_bytes, full = ceil(rest / d->fsync_bytes) - 1;
-    d->busy_until = full > 0 ? fsync_from(d, first_end, full) : first_end;
-    d->batch_until = 0;
-    const int64_t last_end = join_fsync(d, now);
-    d->last_bytes = rest - full * d->fsync_bytes;
+    const int64_t first_end = join_fsync(d, queue, now);
+    queue->last_bytes += weight;
+    if (queue->last_bytes <= d->fsync_bytes) return first_end;
+    const double rest = queue->last_bytes - d->fsync_bytes, full = ceil(rest / d->fsync_bytes) - 1;
+    queue->busy_until = full > 0 ? fsync_from(d, queue, first_end, full) : first_end;
+    queue->batch_until = 0;
+    const int64_t last_end = join_fsync(d, queue, now);
+    queue->last_bytes = rest - full * d->fsync_bytes;
     return last_end;
 }
 
@@ -235,15 +250,17 @@ int dlab_disk_put_sized(dlab_disk *d, int64_t now, uint32_t offset, const void *
     if (status != DLAB_DISK_OK) length = 0;
     if (reserve_bytes(d, length, ctx)) return ctx->err.code;
     /* A full disk is reported at once; a write error is reported when the fsync ends. */
-    *done = status == DLAB_DISK_FULL ? now : fill_fsyncs(d, now, weight);
+    dlab_fsync_queue *queue = queue_of(d);
+    *done = status == DLAB_DISK_FULL ? now : fill_fsyncs(d, queue, now, weight);
+    d->latency_ns = queue->latency_ns;
     *dlab_disk_at(d, d->count) = (dlab_disk_write){ .ticket = ticket,
                                                     .done = *done,
-                                                    .fsync = d->fsyncs,
+                                                    .fsync = queue->fsyncs,
                                                     .begin = d->bytes_end,
                                                     .offset = offset,
                                                     .length = length,
                                                     .status = status,
-                                                    .lie = d->lie };
+                                                    .lie = queue->lie };
     d->count++;
     if (length == 0) return DLAB_OK;
     into_ring(d->bytes, d->bytes_capacity, d->bytes_end, bytes, length);

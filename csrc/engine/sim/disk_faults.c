@@ -111,5 +111,5 @@ void dlab_disk_crash(dlab_disk *d, int32_t keep)
     if (keep != DLAB_KEEP_WRITTEN) memset(d->touched, 0, d->sectors / 8 + 1);
     d->first = d->count = d->reported = d->durable = 0;
     d->bytes_used = 0;
-    d->busy_until = d->batch_until = 0;
+    d->queue.busy_until = d->queue.batch_until = 0;
 }

@@ -25,8 +25,8 @@ static inline dlab_sectors dlab_disk_sectors(const dlab_disk *d, size_t offset, 
 int dlab_disk_put_sized(dlab_disk *d, int64_t now, uint32_t offset, const void *bytes, uint32_t length,
                         uint32_t weight, uint64_t ticket, int64_t *done, dlab_ctx *ctx);
 
-/* Draw the time in ns of an fsync that begins now. */
-double dlab_disk_draw_latency(dlab_disk *d);
+/* Sync a file other than the log, and return the time at which that ends. */
+int64_t dlab_disk_sync_other_file(dlab_disk *d, int64_t now);
 
 /* Copy the first `length` bytes of a write to the disk image. */
 void dlab_disk_store(dlab_disk *d, const dlab_disk_write *w, uint32_t length);

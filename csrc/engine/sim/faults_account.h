@@ -2,15 +2,12 @@
  * functions do nothing if the run has no account. They leave any error in the context. */
 #ifndef DISTLAB_SIM_FAULTS_ACCOUNT_H
 #define DISTLAB_SIM_FAULTS_ACCOUNT_H
-#include <distlab/faults.h>
+#include "engine/sim/faults_plan.h"
 
 /* The kinds of faults that act only on messages. */
 enum {
-    DLAB_FAULTS_OF_MESSAGES = 1 << DLAB_FAULT_PARTITION | 1 << DLAB_FAULT_ISOLATE | 1 << DLAB_FAULT_ONE_WAY |
-                              1 << DLAB_FAULT_PARTIAL | 1 << DLAB_FAULT_BRIDGE |
-                              1 << DLAB_FAULT_MAJORITY_RING | 1 << DLAB_FAULT_FLAPPING |
-                              1 << DLAB_FAULT_CLOG | 1 << DLAB_FAULT_SLOW_LINK | 1 << DLAB_FAULT_DEGRADE |
-                              1 << DLAB_FAULT_GRAY
+    DLAB_FAULTS_OF_MESSAGES = DLAB_FAULTS_THAT_CUT | 1 << DLAB_FAULT_CLOG | 1 << DLAB_FAULT_SLOW_LINK |
+                              1 << DLAB_FAULT_DEGRADE | 1 << DLAB_FAULT_GRAY
 };
 
 /* Where a row of an open plan comes from. */

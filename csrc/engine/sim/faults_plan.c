@@ -314,6 +314,9 @@ bool dlab_fault_is_local(const dlab_blow *b)
 
 bool dlab_fault_affects(const dlab_blow *b, uint32_t from, uint32_t to)
 {
+    if (b->of_machines != NULL)
+        return from < b->nodes && to < b->nodes &&
+               dlab_fault_affects(b->of_machines, b->machine_of[from], b->machine_of[to]);
     const uint32_t n = b->nodes, v = b->victim, majority = n / 2 + 1;
     if (from == to) return false;
     switch (b->kind) {

@@ -7,6 +7,13 @@
 
 extern const char *const dlab_fault_names[], *const dlab_fault_targets[];
 
+/* The kinds of faults that cut links. */
+enum {
+    DLAB_FAULTS_THAT_CUT = 1 << DLAB_FAULT_PARTITION | 1 << DLAB_FAULT_ISOLATE | 1 << DLAB_FAULT_ONE_WAY |
+                           1 << DLAB_FAULT_PARTIAL | 1 << DLAB_FAULT_BRIDGE | 1 << DLAB_FAULT_MAJORITY_RING |
+                           1 << DLAB_FAULT_FLAPPING
+};
+
 /* The peer and the members of a row, as far as roles decide them when a fault begins. */
 typedef struct dlab_fault_roles {
     int32_t peer; /* DLAB_TARGET_LEADER or DLAB_TARGET_FOLLOWER; DLAB_TARGET_NODE: as the row says */

@@ -4,6 +4,8 @@
 #define DISTLAB_SIM_MACHINES_H
 #include <distlab/world.h>
 
+#include "engine/containers/ring.h"
+
 /* The work of a resource that does one thing at a time. */
 typedef struct dlab_meter {
     int64_t free_at;  /* when all accepted work is done */
@@ -25,23 +27,39 @@ static inline int64_t dlab_meter_add(dlab_meter *meter, int64_t now, int64_t wor
     return meter->free_at;
 }
 
-/* One direction of a network card. */
+typedef enum dlab_direction { DLAB_SENDING, DLAB_RECEIVING, DLAB_DIRECTIONS } dlab_direction;
+
+/* What the replicas on one machine share. Each reserves its time in the order of asking. */
+typedef struct dlab_hardware {
+    dlab_meter processor;
+    dlab_meter disk;   /* the time that its writes need at the disk's full bandwidth */
+    dlab_meter fsyncs; /* the time that the disk is busy */
+    dlab_meter wires[DLAB_DIRECTIONS];
+    int64_t unused_ns;      /* of the receiving wire: idle time since the last long message */
+    dlab_fsync_queue log;   /* if the replicas have one log */
+    int64_t device_free_at; /* if their logs take turns */
+    int64_t *workers;       /* a heap of the times at which each is free; NULL: there are none */
+    uint32_t worker_count;
+    int64_t work_ns; /* that the workers have accepted */
+    dlab_rng work_rng;
+} dlab_hardware;
+
+/* The machine crashes: the work that it has accepted is not done. */
+void dlab_hardware_halt(dlab_hardware *hardware, int64_t now);
+
+/* A replica's messages for one direction of a network card. */
 typedef struct dlab_card {
-    dlab_meter wire;
+    dlab_meter *wire;
     struct dlab_flow
         *flows;         /* one for each server, then one for all clients; NULL: nothing has ever waited */
     uint32_t next_flow; /* the flow whose turn is next */
     uint32_t waiting;   /* messages in all flows */
     double waiting_ns;  /* the time that they still need on the wire */
-    int64_t unused_ns;  /* when receiving: idle time since the last long message */
 } dlab_card;
 
-typedef enum dlab_direction { DLAB_SENDING, DLAB_RECEIVING, DLAB_DIRECTIONS } dlab_direction;
-
 typedef struct dlab_machine_state {
-    dlab_meter processor;
-    dlab_meter disk;   /* the time that its writes need at the disk's full bandwidth */
-    dlab_meter fsyncs; /* the time that the disk is busy */
+    dlab_hardware *hardware;
+    DLAB_RING(dlab_event) paused_answers; /* whose work has ended during a pause */
     dlab_card card[DLAB_DIRECTIONS];
     int64_t write_ends; /* the end of the latest write that the node has waited for */
     uint32_t taken_in;  /* inputs at the head of the inbox whose processing time is spent (overlap.h) */
@@ -61,6 +79,7 @@ typedef struct dlab_machines {
     unsigned char *body; /* space for the body of one message */
     dlab_runs_beside *runs_beside; /* NULL: the machines do not overlap */
     dlab_is_expired *is_expired;   /* NULL: every message takes its processing time */
+    const dlab_distribution *processing;
     dlab_machine_state at[];
 } dlab_machines;
 
@@ -85,7 +104,7 @@ bool dlab_world_usage(const dlab_world *world, int64_t now, uint32_t machine, dl
 /* Count a write that the machine's disk has just accepted and completes at `done_at`. */
 void dlab_world_count_write(dlab_world *world, uint32_t machine, const dlab_output *write, int64_t done_at);
 
-/* A machine crashes: its card is emptied, and the work that it has accepted is not done. */
+/* A server crashes: its messages leave the card, and its machine halts unless that is shared. */
 void dlab_world_halt_machine(dlab_world *world, uint32_t machine);
 
 /* Warn, once in a run, that a queue of this machine is full and loses messages. */
@@ -104,6 +123,11 @@ bool dlab_world_lift_limits(dlab_world *world);
 static inline bool dlab_world_is_machine(const dlab_world *world, uint32_t node)
 {
     return world->machines != NULL && node < world->fault_nodes;
+}
+
+static inline dlab_hardware *dlab_hardware_of(const dlab_world *world, uint32_t machine)
+{
+    return world->machines->at[machine].hardware;
 }
 
 #endif

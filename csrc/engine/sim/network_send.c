@@ -9,6 +9,7 @@
 #include "engine/base/assertion.h"
 #include "engine/containers/rows.h"
 #include "engine/sim/network_links.h"
+#include "engine/sim/tenants.h"
 #include "engine/sim/spare.h"
 
 /* A link counts as busy once it has sent BUSY_FROM messages. The first BUSY_MAX busy links of a run draw
@@ -244,11 +245,14 @@ static int64_t serialize(const dlab_net *net, dlab_link *link, int64_t now, cons
 {
     const dlab_link_law *link_kind = &net->laws[link->law];
     if (link_kind->ns_per_byte == 0) return now;
-    const int64_t start = now > link->free_at ? now : link->free_at;
+    int64_t *free_at = &link->free_at;
+    if (net->tenancy != NULL && message->from < net->tenancy->count && message->to < net->tenancy->count)
+        free_at = dlab_tenancy_wire(net->tenancy, message->from, message->to);
+    const int64_t start = now > *free_at ? now : *free_at;
     if (start - now > link_kind->queue_ns) return -1;
-    link->free_at = dlab_later(start, (int64_t)(message->wire * link_kind->ns_per_byte + 0.5));
-    if (net->on_wire != NULL) net->on_wire(net->on_wire_arg, message, now, link->free_at);
-    return link->free_at;
+    *free_at = dlab_later(start, (int64_t)(message->wire * link_kind->ns_per_byte + 0.5));
+    if (net->on_wire != NULL) net->on_wire(net->on_wire_arg, message, now, *free_at);
+    return *free_at;
 }
 
 bool dlab_net_send_spared(dlab_net *net, int64_t now, const dlab_message *message, int64_t *arrive)

@@ -4,11 +4,9 @@
 #include <string.h>
 
 #include "engine/scene/scene.h"
+#include "engine/sim/tenants.h"
 
-/* The sites whose clients are cut off from one server, as bits. */
-typedef struct dlab_site_cuts {
-    uint64_t to_server, from_server;
-} site_cuts;
+typedef dlab_site_cuts site_cuts;
 
 int dlab_net_open_sites(dlab_net *net, dlab_net_nodes nodes)
 {
@@ -72,7 +70,9 @@ int dlab_net_cut_clients(dlab_net *net, uint64_t fault)
     for (uint32_t server = 0; server < sites->servers; server++)
         with_servers |= UINT64_C(1) << dlab_site_of_server(sites, server);
     for (uint32_t server = 0; server < sites->servers && sites->servers < net->nodes; server++) {
-        const site_cuts cuts = find_cuts(net, server, with_servers);
+        const dlab_tenancy *tenancy = net->tenancy;
+        const site_cuts cuts = tenancy != NULL ? tenancy->estate->site_cuts[tenancy->machine_of[server]]
+                                               : find_cuts(net, server, with_servers);
         const bool has_changed = memcmp(&cuts, &sites->cuts[server], sizeof cuts) != 0;
         uint32_t visited = sites->servers;
         sites->cuts[server] = cuts;

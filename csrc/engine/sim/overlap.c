@@ -11,10 +11,10 @@ static bool process_during_write(dlab_world *world, uint32_t machine)
     if (!node->processes) return true;
     dlab_machine_state *state = &world->machines->at[machine];
     const int64_t now = dlab_world_now(world);
-    const int64_t idle_ns = state->write_ends - now - dlab_meter_backlog(&state->processor, now);
+    const int64_t idle_ns = state->write_ends - now - dlab_meter_backlog(&state->hardware->processor, now);
     const double work_ns = (double)dlab_sample_ns_inline(&world->processing, &node->rng) * node->slow;
     if (!(work_ns <= (double)idle_ns)) return false;
-    (void)dlab_meter_add(&state->processor, now, (int64_t)work_ns);
+    (void)dlab_meter_add(&state->hardware->processor, now, (int64_t)work_ns);
     return true;
 }
 

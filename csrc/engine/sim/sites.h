@@ -13,6 +13,11 @@
 
 enum { DLAB_SITES_MAX = 64, DLAB_SITE_LIST_MAX = 1024 };
 
+/* The sites whose clients are cut off from one server, as bits. */
+typedef struct dlab_site_cuts {
+    uint64_t to_server, from_server;
+} dlab_site_cuts;
+
 typedef struct dlab_sites {
     uint32_t count;  /* 0: there is no map, and everything stands at site 0, which has no name */
     uint32_t groups; /* of clients; 1 without a map */
@@ -26,8 +31,8 @@ typedef struct dlab_sites {
     const dlab_pool *pool;
 
     /* Set by an open network. */
-    uint32_t first_service;      /* nodes from here on are no clients, and stand with server 0 */
-    struct dlab_site_cuts *cuts; /* for each server */
+    uint32_t first_service; /* nodes from here on are no clients, and stand with server 0 */
+    dlab_site_cuts *cuts;   /* for each server */
 } dlab_sites;
 
 /* The rows of `links`; NULL if there are none. */

@@ -5,6 +5,8 @@
 #include <distlab/setup.h>
 
 #include "engine/sim/faults_account.h"
+#include "engine/sim/tenants.h"
+#include "engine/sim/workers.h"
 #include "engine/sim/world_cards.h"
 #include "engine/sim/world_deliveries.h"
 #include "engine/swarm/hooks.h"
@@ -65,6 +67,19 @@ static uint32_t clock_place(const dlab_world *w, uint32_t node)
     return fast + node + (servers > 2 && servers % 2 == 0 && node == servers - 1);
 }
 
+/* What a node's clock is drawn from. The replicas on a shared machine have the same clock. */
+typedef struct clock_source {
+    const dlab_ctx *ctx;
+    uint32_t place;
+} clock_source;
+
+static clock_source source_of_clock(const dlab_world *w, uint32_t node)
+{
+    const dlab_tenancy *tenancy = dlab_world_shared_tenancy(w);
+    if (tenancy == NULL || node >= w->fault_nodes) return (clock_source){ w->ctx, clock_place(w, node) };
+    return (clock_source){ tenancy->estate->tenants[0].world->ctx, tenancy->machine_of[node] };
+}
+
 int dlab_world_check_state(dlab_world *w, uint32_t node)
 {
     return dlab_core_check_state(w->core, node, dlab_world_state(w, node), dlab_world_state_bytes(w, node),
@@ -106,11 +121,14 @@ static int open_nodes(dlab_world *w)
     w->ghost = dlab_alloc(w->ctx, core->ghost_bytes + DLAB_GUARD_BYTES, 1);
     w->local = dlab_alloc(w->ctx, n, sizeof *w->local);
     w->running = dlab_alloc(w->ctx, n, sizeof *w->running);
-    if (w->ctx->err.code != DLAB_OK ||
-        dlab_world_open_outputs(w, &w->outputs, core->outputs_max, core->bytes_max))
+    /* Each output can follow one for the workers, and so can the end of the list. */
+    const bool counts_work = dlab_world_has_workers(w);
+    const uint32_t outputs_max = counts_work ? 2 * core->outputs_max + 1 : core->outputs_max;
+    if (w->ctx->err.code != DLAB_OK || dlab_world_open_outputs(w, &w->outputs, outputs_max, core->bytes_max))
         return w->ctx->err.code;
+    w->outputs.counts_work = counts_work;
     /* A step fills only some members of an output. Held outputs are whole copies, and need no zeroing. */
-    if (w->ctx->swarm == NULL) memset(w->outputs.at, 0, core->outputs_max * sizeof *w->outputs.at);
+    if (w->ctx->swarm == NULL) memset(w->outputs.at, 0, outputs_max * sizeof *w->outputs.at);
     else if (dlab_swarm_lend_outputs(w)) return w->ctx->err.code;
     if (core->durable > 0 && setup->disks == NULL) {
         w->stable = dlab_alloc(w->ctx, w->first_small, core->durable);
@@ -127,7 +145,8 @@ static int open_nodes(dlab_world *w)
         node->inbox_first = node->inbox_last = DLAB_NONE;
         dlab_stream(w->ctx, &node->rng, DLAB_PURPOSE_NODE, i);
         dlab_stream(w->ctx, &node->timer_rng, DLAB_PURPOSE_TIMER, i);
-        dlab_clock_open(&node->clock, setup->clocks, w->ctx, clock_place(w, i));
+        const clock_source source = source_of_clock(w, i);
+        dlab_clock_open(&node->clock, setup->clocks, source.ctx, source.place);
         if (w->disks != NULL &&
             dlab_disk_open(&w->disks[i], setup->disks, &w->atlas, dlab_world_durable(w, i), i, w->ctx))
             return w->ctx->err.code;
@@ -178,11 +197,12 @@ int dlab_world_open(dlab_world *w, const dlab_world_setup *setup, dlab_ctx *ctx)
     dlab_world_open_timers(w);
     dlab_world_open_deliveries(w);
     if (dlab_scheduler_open(&w->scheduler, ctx->arena.memory, &ctx->err)) return ctx->err.code;
-    if (dlab_world_open_trace(w) || open_nodes(w) || dlab_world_open_machines(w) ||
+    if (dlab_world_move_in(w) || dlab_world_open_trace(w) || open_nodes(w) || dlab_world_open_machines(w) ||
         dlab_net_open_as(&w->net, setup->network, dlab_world_roles(w), setup->sparse_links, ctx))
         return ctx->err.code;
     dlab_world_open_view(w);
     w->net.chooser = w->chooser;
+    w->net.tenancy = dlab_world_shared_tenancy(w);
     w->regular_delays = w->net.laws[0].delay.kind == DLAB_DIST_CONSTANT;
     if (w->chooser != NULL) {
         w->chooser->describe = dlab_world_describe;
@@ -266,8 +286,8 @@ void dlab_world_break(dlab_world *w, unsigned invariant)
 static int sync_clock(dlab_world *w, const dlab_event *event)
 {
     const dlab_clocks *p = w->setup->clocks;
-    const int64_t left =
-        dlab_clock_leftover(p, w->ctx, clock_place(w, event->node), dlab_event_sync_number(event));
+    const clock_source source = source_of_clock(w, event->node);
+    const int64_t left = dlab_clock_leftover(p, source.ctx, source.place, dlab_event_sync_number(event));
     dlab_clock_sync(&w->nodes[event->node].clock, event->time, left, (int64_t)(p->clock_error * 1e9));
     return dlab_world_at(w, event->time + (int64_t)(p->sync_interval * 1e9), DLAB_EVENT_SYNC, event->node,
                          dlab_event_sync_number(event) + 1, 0);
@@ -289,6 +309,7 @@ int dlab_world_dispatch(dlab_world *w, const dlab_event *event)
     case DLAB_EVENT_SYNC: return sync_clock(w, event);
     case DLAB_EVENT_TURN: return dlab_card_take_turn(w, event);
     case DLAB_EVENT_RECEIVED: return dlab_card_hand_over(w, event);
+    case DLAB_EVENT_EXECUTED: return dlab_world_send_answer(w, event);
     case UINT32_MAX: return DLAB_OK;
     default:
         if (w->setup->on_event == NULL)

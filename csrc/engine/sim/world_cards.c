@@ -27,7 +27,7 @@ static inline int64_t time_on_wire(const dlab_machines *machines, const dlab_mes
 static inline bool fits_on_wire(const dlab_world *world, const dlab_card *card, int64_t work_ns)
 {
     return card->waiting == 0 &&
-           dlab_meter_backlog(&card->wire, world->scheduler.now) + work_ns <= world->machines->turn_ns;
+           dlab_meter_backlog(card->wire, world->scheduler.now) + work_ns <= world->machines->turn_ns;
 }
 
 /* Schedule an event of a card, at the earliest for now. It carries the node's incarnation, and `payload`: the
@@ -77,7 +77,7 @@ static int join_flow(dlab_world *world, dlab_direction direction, card_transfer 
     card->waiting_ns += (double)transfer.left_ns;
     /* If other messages wait, a TURN event is pending already. */
     if (card->waiting++ > 0) return DLAB_OK;
-    return plan_card_event(world, card->wire.free_at, DLAB_EVENT_TURN, machine, direction);
+    return plan_card_event(world, card->wire->free_at, DLAB_EVENT_TURN, machine, direction);
 }
 
 /* Keep a message in its flow until it has its turn. */
@@ -102,7 +102,7 @@ int dlab_card_send(dlab_world *world, const dlab_message *message, uint64_t name
     } else if (message->from != message->to) {
         dlab_card *card = &world->machines->at[message->from].card[DLAB_SENDING];
         if (!fits_on_wire(world, card, transfer_ns)) return send_later(world, message, name);
-        leaves = dlab_meter_add(&card->wire, now, transfer_ns);
+        leaves = dlab_meter_add(card->wire, now, transfer_ns);
     }
     const uint32_t machine = message->from < world->fault_nodes ? message->from : message->to;
     if (world->paths != NULL) dlab_paths_pass_card(world, message->id, machine, leaves);
@@ -112,16 +112,17 @@ int dlab_card_send(dlab_world *world, const dlab_message *message, uint64_t name
 /* Credit the card's idle time to an arriving message, whose bytes it could receive meanwhile, and return the
  * transfer time that remains. A long message also uses the gaps between the short ones that have arrived
  * since the last long one. */
-static int64_t use_idle_time(const dlab_world *world, dlab_card *card, int64_t transfer_ns)
+static int64_t use_idle_time(const dlab_world *world, dlab_hardware *hardware, int64_t transfer_ns)
 {
     const int64_t now = world->scheduler.now;
-    const int64_t gap = now > card->wire.free_at ? now - card->wire.free_at : 0;
+    dlab_meter *wire = &hardware->wires[DLAB_RECEIVING];
+    const int64_t gap = now > wire->free_at ? now - wire->free_at : 0;
     const bool is_long = transfer_ns > world->machines->turn_ns;
-    const int64_t available = is_long ? card->unused_ns + gap : gap;
+    const int64_t available = is_long ? hardware->unused_ns + gap : gap;
     const int64_t used = transfer_ns < available ? transfer_ns : available;
-    card->unused_ns = is_long ? 0 : card->unused_ns + gap - used;
-    card->wire.free_at += gap;
-    card->wire.total_ns += used;
+    hardware->unused_ns = is_long ? 0 : hardware->unused_ns + gap - used;
+    wire->free_at += gap;
+    wire->total_ns += used;
     return transfer_ns - used;
 }
 
@@ -131,12 +132,13 @@ bool dlab_card_receive(dlab_world *world, uint32_t slot)
     if (message->from == message->to) return true;
     const int64_t now = world->scheduler.now;
     dlab_card *card = &world->machines->at[message->to].card[DLAB_RECEIVING];
-    const bool was_idle = card->waiting == 0 && card->wire.free_at < now;
-    const int64_t left_ns = use_idle_time(world, card, time_on_wire(world->machines, message));
+    const bool was_idle = card->waiting == 0 && card->wire->free_at < now;
+    const int64_t left_ns =
+        use_idle_time(world, dlab_hardware_of(world, message->to), time_on_wire(world->machines, message));
     if (was_idle && left_ns == 0) return true;
     if (world->paths != NULL) dlab_paths_enter_card(world, message->id);
     if (fits_on_wire(world, card, left_ns))
-        (void)plan_card_event(world, dlab_meter_add(&card->wire, now, left_ns), DLAB_EVENT_RECEIVED,
+        (void)plan_card_event(world, dlab_meter_add(card->wire, now, left_ns), DLAB_EVENT_RECEIVED,
                               message->to, slot);
     else (void)join_flow(world, DLAB_RECEIVING, (card_transfer){ slot, left_ns });
     return false;
@@ -179,7 +181,7 @@ int dlab_card_take_turn(dlab_world *world, const dlab_event *event)
     for (int64_t turn_ns = world->machines->turn_ns; turn_ns > 0 && flow->transfers.count > 0;) {
         card_transfer *transfer = dlab_ring_at(&flow->transfers, 0);
         const int64_t piece_ns = transfer->left_ns < turn_ns ? transfer->left_ns : turn_ns;
-        const int64_t done_at = dlab_meter_add(&card->wire, world->scheduler.now, piece_ns);
+        const int64_t done_at = dlab_meter_add(card->wire, world->scheduler.now, piece_ns);
         turn_ns -= piece_ns;
         transfer->left_ns -= piece_ns;
         card->waiting_ns -= (double)piece_ns;
@@ -192,7 +194,7 @@ int dlab_card_take_turn(dlab_world *world, const dlab_event *event)
             return world->ctx->err.code;
     }
     if (card->waiting == 0) return DLAB_OK;
-    return plan_card_event(world, card->wire.free_at, DLAB_EVENT_TURN, machine, direction);
+    return plan_card_event(world, card->wire->free_at, DLAB_EVENT_TURN, machine, direction);
 }
 
 int dlab_card_hand_over(dlab_world *world, const dlab_event *event)

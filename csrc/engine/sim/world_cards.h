@@ -7,7 +7,9 @@
  *
  * A message enters its link when its last byte has left. Meanwhile the receiver's card has used its idle time
  * to take in the bytes, so a lone message pays the transfer time only once. A client sends at the speed of
- * the server's card, and never waits. A message from a node to itself uses no card. */
+ * the server's card, and never waits. A message from a node to itself uses no card.
+ *
+ * Replicas that share a machine have flows of their own, and take turns on the same wire. */
 #ifndef DISTLAB_SIM_WORLD_CARDS_H
 #define DISTLAB_SIM_WORLD_CARDS_H
 #include "engine/sim/machines.h"

@@ -12,6 +12,7 @@
 #include "engine/sim/faults_account.h"
 #include "engine/sim/faults_plan.h"
 #include "engine/sim/network_sites.h"
+#include "engine/sim/tenants.h"
 #include "engine/sim/world_internal.h"
 
 typedef int link_action(dlab_faults *f, dlab_world *w, const dlab_fault *p, uint32_t from, uint32_t to,
@@ -295,6 +296,12 @@ static int inject_and_trace(void *self, dlab_faults *f, const dlab_fault *p, boo
     return inject(f, w, p, begins ? 1 : -1);
 }
 
+int dlab_world_take_fault(dlab_world *w, const dlab_fault *fault, bool begins)
+{
+    if (fault->blow.nodes > 0) return inject_and_trace(w, &w->faults, fault, begins);
+    return w->net.sites != NULL ? cut_clients(&w->faults, w, fault, 0) : DLAB_OK;
+}
+
 static int64_t now(void *self) { return dlab_world_now(self); }
 
 static int at(void *self, int64_t time, bool ends, uint32_t node, size_t process)
@@ -360,6 +367,7 @@ int dlab_world_open_faults(dlab_world *w)
                                    .objection = w->core->assumptions != NULL ? objection : NULL,
                                    .node_name = w->core->node_name != NULL || w->net.sites != NULL ? node_name
                                                                                                    : NULL };
+    if (dlab_world_shared_tenancy(w) != NULL) return dlab_world_share_faults(w, &host);
     if (dlab_faults_open(&w->faults, setup->faults, setup->more_faults, setup->more_fault_count, &host))
         return w->ctx->err.code;
     return check_splits(w);

@@ -1,7 +1,7 @@
 /* See world.h. What faults do to a node: crash, restart, pause, wake, slow it down, change its clock. */
 #include <string.h>
 
-#include "engine/sim/machines.h"
+#include "engine/sim/workers.h"
 #include "engine/sim/world_inbox.h"
 #include "engine/swarm/hooks.h"
 
@@ -91,6 +91,7 @@ int dlab_world_wake(dlab_world *w, uint32_t i)
     if (node->pauses > 0 || node->status != DLAB_NODE_PAUSED) return DLAB_OK;
     dlab_world_tell(w, DLAB_TRACE_WAKE, DLAB_FAULT_PAUSE, i, DLAB_NO_NODE, 0, 0, 0);
     node->status = DLAB_NODE_UP;
+    if (dlab_world_is_machine(w, i) && dlab_world_release_answers(w, i)) return w->ctx->err.code;
     return node->ready ? dlab_world_resume(w, i) : dlab_world_go_on(w, i);
 }
 

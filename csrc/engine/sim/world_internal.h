@@ -221,6 +221,8 @@ static inline void dlab_world_unplan(dlab_world *w, dlab_node *node, uint32_t ti
 /* Move the next parked timers to the scheduler. Call it when the scheduler has no event up to
  * `unparked_until`. */
 int dlab_world_unpark(dlab_world *w);
+/* Shorten the servers' timers that are due within `longest_ns` to this share of their time. */
+int dlab_world_hasten_timers(dlab_world *w, int64_t longest_ns, double share);
 void dlab_world_open_timers(dlab_world *w);
 void dlab_world_close_timers(dlab_world *w);
 
@@ -394,6 +396,10 @@ int dlab_world_persisted(dlab_world *w, const dlab_event *event);
 
 /* Start the fault plan of the world's setup. */
 int dlab_world_open_faults(dlab_world *w);
+
+/* A fault of shared machines begins or ends. It is one of the world's processes. If its blow has no nodes, it
+ * misses the servers, and can only cut clients off. */
+int dlab_world_take_fault(dlab_world *w, const dlab_fault *fault, bool begins);
 
 /* At the end of a run, warn of the rows of the plan that have found nothing to slow. */
 void dlab_world_account_for_slowness(const dlab_world *w);

@@ -70,7 +70,7 @@ static int reserve_held(dlab_world *world, dlab_outputs *held, uint32_t count, u
 {
     if (held->at != NULL && count <= held->count_max && bytes <= held->bytes_max) return DLAB_OK;
     return dlab_world_open_outputs(world, held,
-                                   capacity_for(count, held->count_max, world->core->outputs_max),
+                                   capacity_for(count, held->count_max, world->outputs.count_max),
                                    capacity_for(bytes, held->bytes_max, world->core->bytes_max));
 }
 
@@ -141,15 +141,17 @@ int dlab_world_work(dlab_world *world, uint32_t node, const dlab_outputs *out, u
     world->processes = true; /* From now on a `slow` fault affects processing, and inboxes can fill */
     if (dlab_world_occupy(world, node, out->at[position].least)) return world->ctx->err.code;
     if (world->paths != NULL && dlab_world_is_machine(world, node))
-        dlab_paths_hold(world, node, DLAB_RESOURCE_PROCESSOR, world->machines->at[node].processor.free_at);
+        dlab_paths_hold(world, node, DLAB_RESOURCE_PROCESSOR,
+                        dlab_hardware_of(world, node)->processor.free_at);
     return hold_outputs(world, node, out, position + 1);
 }
 
 int dlab_world_sync_file(dlab_world *world, uint32_t node, const dlab_output *output)
 {
-    const double latency = world->disks != NULL ? dlab_disk_draw_latency(&world->disks[node]) : 0;
+    const int64_t now = world->scheduler.now;
     dlab_output timer = { .kind = DLAB_SET_TIMER, .timer = output->timer };
-    timer.least = timer.most = latency < (double)DLAB_TIME_MAX ? (int64_t)latency : DLAB_TIME_MAX;
+    timer.least = timer.most =
+        world->disks != NULL ? dlab_disk_sync_other_file(&world->disks[node], now) - now : 0;
     const int code = world->ctx->swarm != NULL ? dlab_swarm_set_timer(world, node, &timer)
                                                : dlab_world_set_timer(world, node, &timer);
     if (code == DLAB_OK && world->paths != NULL) dlab_paths_sync_file(world, node, timer.timer, timer.least);

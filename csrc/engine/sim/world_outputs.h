@@ -2,6 +2,7 @@
  * be inlined; the rest is in world_outputs.c and world_timers.c. */
 #ifndef DISTLAB_SIM_WORLD_OUTPUTS_H
 #define DISTLAB_SIM_WORLD_OUTPUTS_H
+#include "engine/sim/workers.h"
 #include "engine/sim/world_cards.h"
 #include "engine/sim/world_deliveries.h"
 #include "engine/sim/world_work.h"
@@ -28,7 +29,8 @@ int dlab_world_sync_file(dlab_world *world, uint32_t node, const dlab_output *ou
 /* Crash a node at its own request, and schedule its restart if the output asks for one. */
 int dlab_world_die(dlab_world *world, uint32_t node, const dlab_output *output);
 
-/* Keep a node's processor busy for `work_ns`, multiplied by the node's slowness. The node then resumes. */
+/* Keep a node's processor busy for `work_ns`, multiplied by the node's slowness, once it has done the work
+ * of the machine's other tenants. The node then resumes. */
 DLAB_ALWAYS_INLINE int dlab_world_occupy(dlab_world *world, uint32_t node_id, int64_t work_ns)
 {
     dlab_node *node = &world->nodes[node_id];
@@ -36,10 +38,10 @@ DLAB_ALWAYS_INLINE int dlab_world_occupy(dlab_world *world, uint32_t node_id, in
     const int64_t now = world->scheduler.now,
                   busy_ns = slowed < (double)DLAB_TIME_MAX ? (int64_t)slowed : DLAB_TIME_MAX;
     node->busy = true;
-    if (dlab_world_is_machine(world, node_id))
-        (void)dlab_meter_add(&world->machines->at[node_id].processor, now, busy_ns);
-    (void)dlab_world_plan(world, dlab_later(now, busy_ns), DLAB_EVENT_READY, node_id,
-                          dlab_incarnation_word(node, 0), 0);
+    const int64_t ready_at = dlab_world_is_machine(world, node_id)
+                                 ? dlab_meter_add(&dlab_hardware_of(world, node_id)->processor, now, busy_ns)
+                                 : dlab_later(now, busy_ns);
+    (void)dlab_world_plan(world, ready_at, DLAB_EVENT_READY, node_id, dlab_incarnation_word(node, 0), 0);
     return world->ctx->err.code;
 }
 
@@ -163,6 +165,9 @@ DLAB_ALWAYS_INLINE int dlab_world_carry_inline(dlab_world *world, bool instrumen
             return dlab_world_work(world, node, out, (uint32_t)(output - out->at));
         } else if (output->kind == DLAB_SYNC_FILE) {
             if (dlab_world_sync_file(world, node, output)) return world->ctx->err.code;
+        } else if (output->kind == DLAB_EXECUTE) {
+            if (dlab_world_execute(world, node, output, end)) return world->ctx->err.code;
+            output += !output->async; /* its answer is sent later */
         }
     }
     return DLAB_OK;

@@ -123,6 +123,21 @@ static __attribute__((noinline)) int arm_timer(dlab_world *world, uint32_t node_
     return dlab_world_plan_timer(world, timer, event, &node->timers[timer]);
 }
 
+int dlab_world_hasten_timers(dlab_world *world, int64_t longest_ns, double share)
+{
+    for (uint32_t server = 0; server < world->fault_nodes; server++) {
+        const dlab_node *node = &world->nodes[server];
+        const int64_t local_now = dlab_clock_mono(&node->clock, world->scheduler.now);
+        for (uint32_t timer = 0; timer < world->core->timers; timer++) {
+            const int64_t left_ns = node->timer_local[timer] - local_now;
+            if (node->timers[timer].word == 0 || left_ns <= 0 || left_ns > longest_ns) continue;
+            if (arm_timer(world, server, timer, (int64_t)(share * (double)left_ns)))
+                return world->ctx->err.code;
+        }
+    }
+    return DLAB_OK;
+}
+
 /* The fast path of `arm_timer`, for the common case that the timer can be parked without a function call.
  * In any other case, return false and change nothing. */
 static inline bool arm_parked(dlab_world *world, uint32_t node_id, uint32_t timer, int64_t local_ns)

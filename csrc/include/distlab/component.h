@@ -220,9 +220,10 @@ typedef struct dlab_port {
     size_t fault_count;
     uint64_t waits; /* accesses that found no idle connection, as counted by the component */
     /* Promises of the host, with which a component can save work. It must behave the same without them. */
-    int64_t longest_wait; /* no deadline is further than this from its access; 0: no promise */
-    bool ignores_metrics; /* the host reads no metric of the component but its violations */
-    bool reads_replicas;  /* the host will call the server's `replica` */
+    int64_t longest_wait;         /* no deadline is further than this from its access; 0: no promise */
+    bool ignores_metrics;         /* the host reads no metric of the component but its violations */
+    bool reads_replicas;          /* the host will call the server's `replica` */
+    struct dlab_tenancy *tenancy; /* the host's machines, on which a world runs; NULL: it opens its own */
 } dlab_port;
 
 /* The graph's side; a component uses the functions below. */

@@ -13,13 +13,15 @@ typedef struct dlab_costs {
 extern const dlab_field dlab_cost_fields[];
 
 /* The parts of a machine that can limit a store. `replay` is the workers that apply a follower's log.
- * `link` is the links with a bandwidth on which it sends, or on which clients send to it. */
+ * `link` is the links with a bandwidth on which it sends, or on which clients send to it. `workers` execute
+ * reads and writes. */
 #define DLAB_RESOURCES(X)           \
     X(PROCESSOR, "processor")       \
     X(NETWORK_CARD, "network card") \
     X(DISK, "disk")                 \
     X(REPLAY, "replay")             \
-    X(LINK, "link")
+    X(LINK, "link")                 \
+    X(WORKERS, "workers")
 
 enum {
 #define X(code, name) DLAB_RESOURCE_##code,
@@ -47,6 +49,7 @@ typedef struct dlab_usage {
     int64_t client_resends; /* requests that have arrived again, because their client's wait had ended */
 
     int64_t link_ns; /* at least one of its links was sending */
+    int64_t work_ns; /* divided by the number of workers */
 } dlab_usage;
 
 #endif

@@ -75,6 +75,16 @@ typedef struct dlab_disk_write {
     bool lie, reported;
 } dlab_disk_write;
 
+/* The fsyncs of one log. */
+typedef struct dlab_fsync_queue {
+    int64_t busy_until;  /* the fsync under way ends; without group commit: the last one in line */
+    int64_t batch_until; /* the one behind it ends; 0: nobody waits */
+    uint64_t fsyncs;     /* begun or waited for, so far */
+    bool lie;            /* the last of them does */
+    double last_bytes;   /* what the last fsync in line writes so far */
+    double latency_ns;   /* of that fsync; 0: none has taken any time */
+} dlab_fsync_queue;
+
 typedef struct dlab_disk {
     const dlab_disks *p;
     const dlab_atlas *atlas;
@@ -90,18 +100,16 @@ typedef struct dlab_disk {
     uint32_t reported, durable; /* so many of the oldest have been reported, are in the image or failed */
     unsigned char *bytes;       /* of those writes: a ring */
     size_t bytes_used, bytes_capacity;
-    uint64_t bytes_end;  /* bytes that ever came */
-    int64_t busy_until;  /* the fsync under way ends; without group commit: the last one in line */
-    int64_t batch_until; /* the one behind it ends; 0: nobody waits */
-    uint64_t fsyncs;     /* begun or waited for, so far */
-    bool lie;            /* the last of them does */
-    double slow;         /* factor on latency */
-    double written;      /* bytes */
-    bool full, failing;  /* faults under way: every write is refused, or fails */
-    double fsync_bytes;  /* the most that one fsync writes; INFINITY: no limit */
-    double last_bytes;   /* what the last fsync in line writes so far */
-    double latency_ns;   /* of that fsync; 0: none has taken any time */
-    double all_fsyncs;   /* as `fsyncs`, which counts those in the middle of a long write as one */
+    uint64_t bytes_end; /* bytes that ever came */
+    dlab_fsync_queue queue;
+    dlab_fsync_queue *shared_queue; /* of a log that holds the writes of other disks too; NULL: `queue` */
+    int64_t *device_free_at;        /* of a device that syncs one log at a time; NULL: this log has its own */
+    double slow;                    /* factor on latency */
+    double written;                 /* bytes */
+    bool full, failing;             /* faults under way: every write is refused, or fails */
+    double fsync_bytes;             /* the most that one fsync writes; INFINITY: no limit */
+    double latency_ns;              /* of the fsync of its last write; 0: none has taken any time */
+    double all_fsyncs;              /* that its writes have begun */
 } dlab_disk;
 
 /* `size` bytes, all zero and durable; memory comes from the run's arena. */

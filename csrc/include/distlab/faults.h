@@ -128,6 +128,9 @@ typedef struct dlab_blow {
     uint32_t nodes, victim, peer;        /* DLAB_NO_NODE: none, all others */
     uint64_t side[DLAB_SIDE_NODES / 64]; /* of a partition or bridge: a bit for each member */
     uint64_t *wide_side; /* stands for `side` if there are more than DLAB_SIDE_NODES nodes; NULL otherwise */
+    /* Of a fault of shared machines: that fault, and the machine of each node. They decide the links. */
+    const struct dlab_blow *of_machines;
+    const uint8_t *machine_of;
 } dlab_blow;
 
 /* One process: a row of the plan, for one node when its target is each. */

@@ -14,7 +14,7 @@
 #include <distlab/warning.h>
 
 /* The version of the structs that a model shares with the library, and the oldest that it accepts. */
-enum { DLAB_ABI = 20, DLAB_ABI_OLDEST = 20 };
+enum { DLAB_ABI = 21, DLAB_ABI_OLDEST = 21 };
 
 /* Where the value of a design's parameter comes from, once its host has completed it. */
 typedef enum dlab_origin {

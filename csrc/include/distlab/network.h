@@ -141,6 +141,7 @@ typedef struct dlab_net {
     /* Hears that a message takes a link with a bandwidth: when it comes, and when its last byte leaves. */
     void (*on_wire)(void *arg, const dlab_message *message, int64_t from, int64_t until);
     void *on_wire_arg;
+    const struct dlab_tenancy *tenancy; /* its servers share their links with other networks; NULL: no */
 } dlab_net;
 
 /* What becomes of one message: it arrives at `arrive`, or is lost for a reason; a copy may arrive too. */

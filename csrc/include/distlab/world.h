@@ -213,6 +213,7 @@ enum {
     DLAB_EVENT_ALARM,    /* a timer with a ticket */
     DLAB_EVENT_TURN,     /* a network card serves the next of its links */
     DLAB_EVENT_RECEIVED, /* a message has waited for the card of its receiver */
+    DLAB_EVENT_EXECUTED, /* an answer has waited for the workers of its sender */
     DLAB_EVENT_MODEL = 32
 };
 

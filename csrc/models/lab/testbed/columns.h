@@ -1,7 +1,11 @@
-/* The columns that a whole run of lab.testbed, its intervals and its sites have in common. */
+/* The columns that a whole run of lab.testbed, its intervals, its sites and its shards have in common. */
 #ifndef DISTLAB_TESTBED_COLUMNS_H
 #define DISTLAB_TESTBED_COLUMNS_H
 #include <distlab/vocabulary.h>
+
+#define TEN(tens) \
+    tens "0", tens "1", tens "2", tens "3", tens "4", tens "5", tens "6", tens "7", tens "8", tens "9"
+#define MACHINE_NUMBERS TEN(""), TEN("1"), TEN("2"), TEN("3"), TEN("4"), TEN("5"), "60", "61", "62", "63"
 
 #define OFFERED(row)                                                       \
     DLAB_FIELD(row, offered, DLAB_MEASURED_RATE, .label = "Requests sent", \
@@ -18,7 +22,9 @@
 #define UNAVAILABILITY(row)                                                                                 \
     DLAB_FIELD(                                                                                             \
         row, unavailability, .unit = "s", .max = INFINITY, .may_be_nan = true, .label = "Time unavailable", \
-        .doc = "Time in which writes stalled or failed, and none was acknowledged. NaN without writes.")
+        .doc =                                                                                              \
+            "Time in which the writes of a shard stalled or failed, and none was acknowledged, as a mean "  \
+            "over the requests. NaN without writes.")
 #define LOST(row)                                                                                    \
     DLAB_FIELD(row, lost, .max = INFINITY, .may_be_nan = true, .label = "Lost writes",               \
                .doc = "Number of acknowledged writes that the store has dropped, as in a failover. " \

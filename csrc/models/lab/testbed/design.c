@@ -2,8 +2,6 @@
  * adapter translates the rest. See design.h. */
 #include "models/lab/testbed/design.h"
 
-#include <distlab/clients.h>
-
 #include "engine/frame/load_changes.h"
 #include "engine/frame/load_model.h"
 #include "engine/frame/setup_internal.h"
@@ -14,70 +12,6 @@
 #define COSTS_AND_PLACES "processing node_bandwidth fsync fsync_bytes delay links faults"
 #define TROUBLES "ordering loss duplicate reorder corrupt checksum bandwidth link_queue fsync_spread"
 #define TRANSLATED "nodes value_size"
-
-enum { OPEN_LOOP_USERS = 1000 };
-static const double SHORTEST_REQUEST = 1e-6; /* s, assumed in a closed loop in which nothing takes time */
-
-/* --- The demand */
-
-static double mean_time(const dlab_distribution *time, const dlab_pool *pool)
-{
-    return dlab_takes_time(time) ? dlab_distribution_mean(time, pool) : 0;
-}
-
-/* A request of a closed loop takes about two round trips, unless a processor or a card limits the rate. */
-static double estimate_rate(const dlab_testbed_design *design, const dlab_pool *pool)
-{
-    const dlab_testbed_params *params = design->params;
-    if (params->clients == 0) return params->arrival_rate;
-    const double latency =
-        2 * design->terms.round_trip + (1 - params->read_fraction) * mean_time(&params->fsync, pool);
-    const double work =
-        fmax(2 * mean_time(&params->processing, pool), params->value_size / params->node_bandwidth);
-    return 1 / fmax(fmax(latency / (double)params->clients, work), SHORTEST_REQUEST);
-}
-
-/* Each group of clients gets the same number of connections. In an outage it needs one for each request that
- * arrives within the timeout, and that number has a Poisson distribution. */
-static int64_t count_connections(const dlab_testbed_params *params, double peak_rate, uint32_t groups)
-{
-    const int64_t given = params->connections > 0 ? params->connections : params->clients;
-    const double waiting = peak_rate * fmin(params->timeout, params->duration) / groups;
-    const double wanted = given > 0 ? (double)given / groups : waiting + 6 * sqrt(waiting) + 8;
-    return (int64_t)fmin(ceil(wanted), floor((double)DLAB_CLIENTS_MAX / groups)) * groups;
-}
-
-static void write_demand(dlab_testbed_design *design, const dlab_pool *pool)
-{
-    const dlab_testbed_params *params = design->params;
-    const dlab_setup *given = design->given;
-    dlab_appender chosen = dlab_appender_of(design->chosen, sizeof design->chosen);
-    for (int k = 0; k < given->params.count; k++)
-        if (given->chosen[k]) dlab_append(&chosen, "%s ", given->params.names[k]);
-    design->terms = (dlab_terms){ .nodes = params->nodes,
-                                  .value_size = params->value_size,
-                                  .timeout = params->timeout,
-                                  .round_trip = dlab_sites_longest_round_trip(&design->sites),
-                                  .chosen = design->chosen,
-                                  .read_path = params->read_path };
-
-    const uint32_t groups = design->sites.groups;
-    const int64_t users = params->clients > 0 ? params->clients : OPEN_LOOP_USERS;
-    const double rate = estimate_rate(design, pool);
-    const dlab_load_growth growth = dlab_load_growth_of(params->faults, pool, params->duration);
-    const double peak_rate = params->arrival_rate * growth.peak;
-
-    /* A store takes its sizes from rate times duration, so added load counts as added time. */
-    design->demand = (dlab_demand){ .keys = params->keys,
-                                    .users = (users + groups - 1) / groups * groups,
-                                    .zipf = params->zipf,
-                                    .connections = count_connections(params, peak_rate, groups),
-                                    .read_rate = rate * params->read_fraction,
-                                    .write_rate = rate * (1 - params->read_fraction),
-                                    .duration = params->duration * growth.mean,
-                                    .terms = &design->terms,
-                                    .from_sites = true };
-}
 
 /* --- Fitting */
 
@@ -144,9 +78,24 @@ static void cancel_load_rows(dlab_setup *store)
     }
 }
 
+/* Turn the terms that speak of all machines into those of one group. */
+static void localise_terms(const dlab_testbed_design *design, dlab_testbed_share *share, dlab_setup *store,
+                           dlab_error *err)
+{
+    const dlab_field *nodes = find_term(design, dlab_first_word("nodes")).target;
+    const dlab_field *faults = find_term(design, dlab_first_word("faults")).target;
+    const dlab_field *links = find_term(design, dlab_first_word("links")).target;
+    if (nodes != NULL && store->model->adapter->traits == NULL)
+        (void)dlab_field_set_number(nodes, store->row, share->machines.count, err);
+    if (links != NULL) (void)dlab_testbed_localise_links(store, links, &design->sites, &share->machines, err);
+    if (faults == NULL) return;
+    memcpy(&share->whole_plan, store->row + faults->offset, sizeof share->whole_plan);
+    (void)dlab_testbed_generalise_faults(store, faults, share->machines.count, err);
+}
+
 /* Take away the store's own load and its check of the history, and set the terms that go by name. */
-static void impose_terms(const dlab_testbed_design *design, dlab_setup *store, const dlab_pool *pool,
-                         dlab_error *err)
+static void impose_terms(const dlab_testbed_design *design, dlab_testbed_share *share, dlab_setup *store,
+                         const dlab_pool *pool, dlab_error *err)
 {
     for (int k = 0; k < store->params.count; k++) {
         const dlab_field *field = &store->params.fields[k];
@@ -160,12 +109,13 @@ static void impose_terms(const dlab_testbed_design *design, dlab_setup *store, c
             return;
     }
     cancel_load_rows(store);
+    if (dlab_testbed_is_sharded(design->params)) localise_terms(design, share, store, err);
 }
 
 /* Return the design fitted to a read path, or NULL with the error set. The parameters that are marked in
  * `dropped` count as not chosen, and begin at their defaults. */
-static dlab_setup *fit_store(const dlab_testbed_design *design, int32_t read_path, const bool *dropped,
-                             const dlab_pool *pool, dlab_error *err)
+static dlab_setup *fit_store(const dlab_testbed_design *design, dlab_testbed_share *share, int32_t read_path,
+                             const bool *dropped, const dlab_pool *pool, dlab_error *err)
 {
     dlab_setup *store = dlab_setup_copy(design->given, err);
     if (store == NULL) return NULL;
@@ -179,9 +129,9 @@ static dlab_setup *fit_store(const dlab_testbed_design *design, int32_t read_pat
     dlab_terms terms = design->terms;
     terms.chosen = chosen;
     terms.read_path = read_path;
-    dlab_demand demand = design->demand;
+    dlab_demand demand = share->demand;
     demand.terms = &terms;
-    if (err->code == DLAB_OK) impose_terms(design, store, pool, err);
+    if (err->code == DLAB_OK) impose_terms(design, share, store, pool, err);
     return dlab_setup_finish(store, "", &demand, err);
 }
 
@@ -212,7 +162,8 @@ static bool can_serve(const dlab_testbed_design *design, int32_t path, const boo
                       const dlab_pool *pool)
 {
     dlab_error ignored = { .code = DLAB_OK };
-    dlab_setup *store = fit_store(design, path, dropped, pool, &ignored);
+    dlab_testbed_share share = design->first;
+    dlab_setup *store = fit_store(design, &share, path, dropped, pool, &ignored);
     const bool serves = store != NULL && stated_traits(store).read_path == path;
     dlab_setup_close(store);
     return serves;
@@ -274,6 +225,28 @@ static int check_read_path(const dlab_testbed_design *design, const dlab_pool *p
 
 /* --- Opening */
 
+dlab_setup *dlab_testbed_fit_share(const dlab_testbed_design *design, dlab_testbed_share *share,
+                                   const dlab_pool *pool, dlab_error *err)
+{
+    dlab_error why = { .code = DLAB_OK };
+    dlab_setup *store = fit_store(design, share, design->params->read_path, NONE_DROPPED, pool, &why);
+    if (store == NULL) (void)dlab_fail(err, why.code, "model: %s", why.text);
+    return store;
+}
+
+/* A group sees only its own machines, so what refers to all of them is checked here. */
+static int check_shards(const dlab_testbed_params *params, const dlab_pool *pool, dlab_error *err)
+{
+    if (params->shards > params->keys)
+        return dlab_fail(err, DLAB_ERANGE, "shards = %lld, but each needs a key, and keys = %lld",
+                         (long long)params->shards, (long long)params->keys);
+    if (params->group_size > params->nodes)
+        return dlab_fail(err, DLAB_ERANGE, "group_size = %lld, but there are only nodes = %lld machines",
+                         (long long)params->group_size, (long long)params->nodes);
+    if (dlab_network_check(&params->network, (uint32_t)params->nodes, pool, err)) return err->code;
+    return dlab_faults_check_plan(params->faults, (uint32_t)params->nodes, pool, err);
+}
+
 int dlab_testbed_design_open(dlab_testbed_design *design, const dlab_testbed_params *params,
                              const dlab_pool *pool, dlab_error *err)
 {
@@ -284,11 +257,11 @@ int dlab_testbed_design_open(dlab_testbed_design *design, const dlab_testbed_par
     if (!is_store(design->given->model)) return refuse_model(design->given, err);
     if (dlab_sites_read(&design->sites, &params->network, (uint32_t)params->nodes, pool, err))
         return err->code;
-    write_demand(design, pool);
-
-    dlab_error why = { .code = DLAB_OK };
-    design->fitted = fit_store(design, params->read_path, NONE_DROPPED, pool, &why);
-    if (design->fitted == NULL) return dlab_fail(err, why.code, "model: %s", why.text);
+    if (dlab_testbed_is_sharded(params) && check_shards(params, pool, err)) return err->code;
+    dlab_testbed_write_demand(design, pool);
+    design->first = dlab_testbed_share_of(design, 0);
+    design->fitted = dlab_testbed_fit_share(design, &design->first, pool, err);
+    if (design->fitted == NULL) return err->code;
     if (check_read_path(design, pool, err) == DLAB_OK) return DLAB_OK;
     dlab_testbed_design_close(design);
     return err->code;
@@ -318,7 +291,7 @@ static bool respects_choice(const dlab_testbed_design *design, const dlab_field 
     dlab_append(&names, "%s%s", design->chosen, field->name);
     dlab_terms terms = design->terms;
     terms.chosen = chosen;
-    dlab_demand demand = design->demand;
+    dlab_demand demand = design->first.demand;
     demand.terms = &terms;
     dlab_error refusal = { .code = DLAB_OK };
     memcpy(scratch, unfitted, model->params_size);
@@ -332,7 +305,8 @@ static int find_origins(const dlab_testbed_design *design, const dlab_pool *pool
     const dlab_setup *given = design->given;
     dlab_setup *unfitted = dlab_setup_copy(given, err);
     dlab_setup *scratch = dlab_setup_copy(given, err);
-    if (err->code == DLAB_OK) impose_terms(design, unfitted, pool, err);
+    dlab_testbed_share share = design->first;
+    if (err->code == DLAB_OK) impose_terms(design, &share, unfitted, pool, err);
     for (int k = 0; k < given->params.count && err->code == DLAB_OK; k++) {
         const dlab_field *field = &given->params.fields[k];
         if (!field_differs(field, given->row, design->fitted->row)) origins[k] = DLAB_ORIGIN_DESIGN;
@@ -383,9 +357,24 @@ static bool host_agrees(const dlab_testbed_design *design, const dlab_field *fie
            strcmp(own, hosts) == 0;
 }
 
+/* A design that times its own reads or writes would pay for them twice. */
+static int check_own_work(const dlab_setup *store, dlab_error *err)
+{
+    for (const dlab_field *field = store->params.fields; field < store->params.fields + store->params.count;
+         field++)
+        if (field->type == DLAB_DISTRIBUTION && dlab_has_word("read_time apply_time", field->name) &&
+            dlab_takes_time((const void *)(store->row + field->offset)))
+            return dlab_fail(err, DLAB_EINVAL,
+                             "model: give either the design's %s or the test bed's read_work, write_work and "
+                             "service, not both",
+                             field->name);
+    return DLAB_OK;
+}
+
 int dlab_testbed_design_check(const dlab_testbed_design *design, const dlab_pool *pool, dlab_error *err)
 {
     const dlab_setup *given = design->given;
+    if (dlab_testbed_has_work(design->params) && check_own_work(design->fitted, err)) return err->code;
     char names[DLAB_ERROR_TEXT];
     dlab_appender list = dlab_appender_of(names, sizeof names);
     for (int k = 0; k < given->params.count; k++)
@@ -475,14 +464,4 @@ dlab_traits dlab_testbed_design_traits(const dlab_testbed_design *design)
         traits.storage != DLAB_DISK_USE_UNSTATED && traits.storage != DLAB_DISK_USE_DEFERRED;
     if (waits_for_disk && !dlab_takes_time(&design->params->fsync)) traits.storage = DLAB_DISK_USE_NONE;
     return traits;
-}
-
-void dlab_testbed_design_report(const dlab_testbed_design *design, const dlab_setup_result *result,
-                                dlab_testbed_metrics *metrics)
-{
-    const dlab_setup *store = design->fitted;
-    metrics->traits = dlab_testbed_design_traits(design);
-    const dlab_field *violations = dlab_layout_find(&store->metrics, "violations", "", NULL);
-    if (violations != NULL && violations->type == DLAB_INT)
-        metrics->violations = (int64_t)dlab_field_number(violations, result->metrics);
 }

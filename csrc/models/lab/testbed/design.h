@@ -4,17 +4,26 @@
 #define DISTLAB_TESTBED_DESIGN_H
 #include <distlab/setup.h>
 
-#include "engine/sim/sites.h"
-#include "models/lab/testbed/testbed.h"
+#include "models/lab/testbed/groups.h"
+
+/* What the group of one shard is fitted to. */
+typedef struct dlab_testbed_share {
+    dlab_tenancy machines;
+    dlab_demand demand;
+    dlab_ref whole_plan; /* once it is fitted: the test bed's faults, in the group's pool */
+} dlab_testbed_share;
 
 /* Its members point to each other, so it must stay where it is. */
 typedef struct dlab_testbed_design {
     const dlab_testbed_params *params;
     dlab_sites sites;
     dlab_terms terms;
-    dlab_demand demand;
+    double peak_rate;   /* 1/s; of a closed loop, a generous estimate */
+    dlab_demand demand; /* of all shards together */
+    double hottest_key; /* its share of the requests */
     const dlab_setup *given;
-    dlab_setup *fitted;
+    dlab_testbed_share first;
+    dlab_setup *fitted;                               /* to the first shard, which has the most load */
     char chosen[DLAB_FIELDS_MAX * DLAB_NAME_MAX + 1]; /* the text of terms.chosen */
 } dlab_testbed_design;
 
@@ -23,6 +32,14 @@ typedef struct dlab_testbed_design {
 int dlab_testbed_design_open(dlab_testbed_design *design, const dlab_testbed_params *params,
                              const dlab_pool *pool, dlab_error *err);
 void dlab_testbed_design_close(dlab_testbed_design *design);
+
+/* demand.c: set the terms, the demand and `hottest_key`, and find the share of a shard. */
+void dlab_testbed_write_demand(dlab_testbed_design *design, const dlab_pool *pool);
+dlab_testbed_share dlab_testbed_share_of(const dlab_testbed_design *design, uint32_t shard);
+
+/* Return the design fitted to a share, which the caller closes, or NULL with the error set. */
+dlab_setup *dlab_testbed_fit_share(const dlab_testbed_design *design, dlab_testbed_share *share,
+                                   const dlab_pool *pool, dlab_error *err);
 
 /* The number of requests in a run; for a closed loop, an estimate. */
 static inline double dlab_testbed_expected_requests(const dlab_testbed_design *design)
@@ -42,9 +59,5 @@ dlab_setup *dlab_testbed_fit_design(const void *params, const dlab_pool *pool, d
 
 /* The timers and the way of reading in which designs still differ; NaN if the store does not state them. */
 dlab_traits dlab_testbed_design_traits(const dlab_testbed_design *design);
-
-/* Fill the metrics that come from the store: its traits, and the violations in this run of it. */
-void dlab_testbed_design_report(const dlab_testbed_design *design, const dlab_setup_result *result,
-                                dlab_testbed_metrics *metrics);
 
 #endif

@@ -38,11 +38,16 @@ static bool is_meaningful(const dlab_setup *store, const dlab_field *metric)
     return !dlab_has_word(dlab_model_adapter(dlab_setup_model(store))->unmeasured, metric->name);
 }
 
-int dlab_testbed_emit_design_results(const dlab_testbed_design *design, const dlab_setup_result *result,
+int dlab_testbed_emit_design_results(const dlab_testbed_design *design, const dlab_setup_result *results,
                                      dlab_ctx *ctx)
 {
-    const dlab_component_run run = { .setup = design->fitted, .result = result, .passes_on = is_meaningful };
+    const uint32_t shards = dlab_testbed_shard_count(design->params);
+    dlab_component_run run = {
+        .setup = design->fitted, .result = results, .further_results = shards - 1, .passes_on = is_meaningful
+    };
     if (ctx->err.code != DLAB_OK || dlab_component_emit_metrics(ctx, DLAB_TESTBED_COMPONENTS, &run))
         return ctx->err.code;
-    return dlab_component_emit_tables(ctx, DLAB_TESTBED_COMPONENT_ROWS, &run);
+    for (; run.service < shards; run.service++, run.result++)
+        if (dlab_component_emit_tables(ctx, DLAB_TESTBED_COMPONENT_ROWS, &run)) break;
+    return ctx->err.code;
 }

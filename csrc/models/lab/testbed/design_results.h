@@ -13,8 +13,8 @@ static inline bool dlab_testbed_shows_design(const dlab_ctx *ctx)
 int dlab_testbed_design_tables(const dlab_testbed_design *design, const dlab_pool *pool, uint32_t *tables,
                                dlab_error *err);
 
-/* Fill the tables `components` and `component_rows`, as far as they are wanted. */
-int dlab_testbed_emit_design_results(const dlab_testbed_design *design, const dlab_setup_result *result,
+/* Fill the tables `components` and `component_rows`, as far as they are wanted. Each shard has a result. */
+int dlab_testbed_emit_design_results(const dlab_testbed_design *design, const dlab_setup_result *results,
                                      dlab_ctx *ctx);
 
 #endif

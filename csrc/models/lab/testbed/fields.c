@@ -19,13 +19,14 @@ static const dlab_field delay_fields[] = {
     DLAB_END,
 };
 
+#define WORK DLAB_TIME, .optional = true, .low = 1e-5, .high = 1e-3
 #define PARAM(name, ...) DLAB_FIELD(dlab_testbed_params, name, __VA_ARGS__)
 const dlab_field dlab_testbed_param_fields[] = {
     PARAM(model, .text = "consensus.raft", .group = "Design", .label = "Design",
           .doc = "Store under test, with its own parameters. `model.NAME` sets one of them."),
     PARAM(nodes, .dflt = DLAB_STORE_NODES, .min = 1, .max = DLAB_TESTBED_NODES_MAX, .low = 3, .high = 9,
           .group = "Machines", .label = "Machines",
-          .doc = "Number of machines. Each has all roles, and machine 0 leads first."),
+          .doc = "Number of machines. Each has all roles. Without shards, machine 0 leads first."),
     PARAM(processing, DLAB_TIME, .optional = true, .text = DLAB_STORE_PROCESSING, .low = 1e-6, .high = 1e-3,
           .label = "Processing time",
           .doc = "Time a machine takes to process a message, a timer or a completed write to disk. None: no "
@@ -92,5 +93,32 @@ const dlab_field dlab_testbed_param_fields[] = {
               "log, after a round of heartbeats (confirmed leader), under a lease, or unchecked (leader). "
               "Any replica answers unchecked (one replica), or after asking the leader (confirmed replica). "
               "quorum: several replicas answer. None: each design reads in its own way."),
+    PARAM(shards, DLAB_OFF(0), .min = 1, .max = DLAB_TESTBED_SHARDS_MAX, .low = 1, .high = 24,
+          .group = "Shards", .label = "Shards",
+          .doc =
+              "Number of groups that run the design on shared machines. Key k belongs to shard k mod shards. "
+              "None: one group on all machines."),
+    PARAM(group_size, DLAB_OFF(0), .min = 1, .max = DLAB_TESTBED_NODES_MAX, .low = 1, .high = 3,
+          .when = "shards", .label = "Machines of a group",
+          .doc = "Number of machines that store each shard. None: three, or all if there are fewer."),
+    PARAM(leaders, .choices = DLAB_NAMES(DLAB_LEADER_PLACEMENTS), .when = "shards > 1",
+          .label = "Places of the leaders",
+          .doc = "Where the groups' leaders begin. spread: evenly over the machines; packed: on the machine "
+                 "with the lowest number in each group. They do not return after a failover."),
+    PARAM(fsync_sharing, .choices = DLAB_NAMES(DLAB_FSYNC_SHARINGS), .when = "shards and fsync",
+          .label = "Sharing of a disk",
+          .doc =
+              "How the replicas on a machine use its disk. one log: an fsync commits the writes of all. "
+              "Otherwise each syncs its own file, and the disk does these fsyncs in turn or side by side."),
+    PARAM(read_work, WORK, .group = "Work", .label = "Work per read",
+          .doc = "Time a worker needs for a read, on each server that executes it. None: as `service`."),
+    PARAM(write_work, WORK, .label = "Work per write",
+          .doc = "Time a worker needs for a write, on each replica that applies it. None: as `service`."),
+    PARAM(service, WORK, .when = "not read_work or not write_work", .label = "Work per operation",
+          .doc = "Time a worker needs for a read or a write, unless read_work or write_work is set. None: no "
+                 "time."),
+    PARAM(workers, .dflt = 1, .min = 1, .max = 1024, .low = 1, .high = 16,
+          .when = "read_work or write_work or service", .label = "Workers of a machine",
+          .doc = "Number of operations that a machine works on at once. All its groups share one queue."),
     DLAB_END,
 };

@@ -19,13 +19,13 @@ int dlab_testbed_history_open(testbed *bed)
 int dlab_testbed_history_add(testbed *bed, bed_request *request, int32_t type)
 {
     dlab_ctx *ctx = bed->ctx;
-    const dlab_access *access = &request->access;
+    const dlab_access *access = &request->routed.access;
     const bool has_value = access->writes || type == DLAB_HISTORY_OK;
     const int64_t value = access->writes ? request->write_id : access->value;
     const dlab_history_event event = { .time =
                                            type == DLAB_HISTORY_INVOKE ? request->arrived : request->ended,
                                        .process = request->process,
-                                       .key = dlab_int(access->key),
+                                       .key = dlab_int(request->key),
                                        .value = has_value ? dlab_int(value) : dlab_nil(),
                                        .f = access->writes ? DLAB_F_WRITE : DLAB_F_READ,
                                        .type = type };
@@ -35,7 +35,7 @@ int dlab_testbed_history_add(testbed *bed, bed_request *request, int32_t type)
                                         .process = event.process,
                                         .type = type,
                                         .f = access->writes,
-                                        .key = access->key,
+                                        .key = request->key,
                                         .value = has_value ? value : -1,
                                         .expected = -1 };
         if (dlab_emit(ctx, DLAB_TESTBED_HISTORY, &row)) return ctx->err.code;

@@ -9,9 +9,9 @@
 #include "engine/containers/rows.h"
 #include "engine/frame/backlog_trend.h"
 #include "engine/scene/scene.h"
-#include "models/lab/testbed/design.h"
 #include "models/lab/testbed/outages.h"
 #include "models/lab/testbed/replicas.h"
+#include "models/lab/testbed/shards.h"
 
 enum { DLAB_TESTBED_BUGS(DLAB_BUG_CODE) };
 
@@ -22,11 +22,12 @@ enum { CHECKED_REQUESTS_MAX = 4000000, REQUESTS_MAX = 20000000, WRITES_MAX = 200
 
 /* A request ends with its reply or its timeout. It is counted when all earlier ones have ended too. */
 typedef struct bed_request {
-    dlab_access access;       /* first, so that a reply leads back to the request */
-    struct bed_request *next; /* in the order of arrival, or in the free chain */
-    int64_t arrived, ended;   /* ended: DLAB_NEVER while it is open */
-    int64_t process;          /* in the history; it stays when the request is reused */
-    uint32_t number;          /* among all requests, from 0 */
+    dlab_routed_access routed; /* first, so that a reply leads back to the request */
+    uint32_t key;              /* among those of all shards */
+    struct bed_request *next;  /* in the order of arrival, or in the free chain */
+    int64_t arrived, ended;    /* ended: DLAB_NEVER while it is open */
+    int64_t process;           /* in the history; it stays when the request is reused */
+    uint32_t number;           /* among all requests, from 0 */
     uint32_t write_id; /* a write's own; for a read, the latest of its key that was acknowledged, or 0 */
     uint16_t site;     /* its row in the table `sites` */
     bool has_succeeded, has_reply, is_counted;
@@ -81,6 +82,7 @@ typedef struct testbed {
     const dlab_testbed_params *params;
     dlab_testbed_metrics *metrics;
     dlab_testbed_design design;
+    dlab_testbed_shards shards;
     int64_t timeout;
     int64_t first_fault; /* DLAB_NEVER: none has struck */
 
@@ -103,6 +105,12 @@ typedef struct testbed {
     uint16_t site_count;
     uint16_t site_of_group[DLAB_SITE_LIST_MAX];
 
+    /* shard_results.c */
+    dlab_testbed_shard *shard_rows;
+    dlab_testbed_write *sorted_writes;
+    bool has_leaders;
+    uint32_t leads[DLAB_TESTBED_NODES_MAX]; /* by machine, the groups that it leads at the end */
+
     /* readings.c */
     int64_t next_reading;
     bed_reading quarters[DLAB_BACKLOG_PARTS + 1]; /* when measurement starts, and after each quarter of it */
@@ -116,7 +124,7 @@ typedef struct testbed {
 
     /* machines.c: by machine and resource, how long the requests that got no reply have waited for it */
     int64_t unanswered_ns[DLAB_TESTBED_NODES_MAX][DLAB_RESOURCE_COUNT];
-    bed_link_use link_use[DLAB_TESTBED_NODES_MAX];
+    bed_link_use *link_use; /* by shard and replica */
 
     /* recovery.c */
     bool was_disturbed;
@@ -154,6 +162,14 @@ void dlab_testbed_note_end(testbed *bed, const bed_request *request);
 void dlab_testbed_count_request(testbed *bed, const bed_request *request);
 int dlab_testbed_monitor_report(testbed *bed);
 
+/* shard_results.c: note the leaders when the arrivals end. The unavailability is that of a row of the table
+ * `sites`, or of ALL_SITES; the latter must be measured before the table `shards` is emitted. */
+enum { ALL_SITES = DLAB_SITES_MAX };
+int dlab_testbed_shard_results_open(testbed *bed);
+void dlab_testbed_note_leaders(testbed *bed);
+double dlab_testbed_mean_unavailability(testbed *bed, uint32_t site);
+int dlab_testbed_emit_shards(testbed *bed);
+
 /* readings.c: the run over time. Take the readings that are due at bed->next_reading, and emit the intervals
  * of the series that end by `time`. */
 int dlab_testbed_readings_open(testbed *bed);
@@ -162,7 +178,7 @@ int dlab_testbed_take_readings(testbed *bed);
 int dlab_testbed_emit_intervals(testbed *bed, int64_t time);
 
 /* machines.c: what requests wait for; its metrics, the table `machines`, and the warning of overload. */
-void dlab_testbed_charge_timeout(testbed *bed, int64_t now);
+void dlab_testbed_charge_timeout(testbed *bed, uint32_t shard, int64_t now);
 bed_bottleneck dlab_testbed_busiest_of_machine(const bed_reading *start, const bed_reading *end,
                                                uint32_t node);
 bed_bottleneck dlab_testbed_find_bottleneck(const bed_reading *start, const bed_reading *end);

@@ -104,11 +104,13 @@ static int send_request(testbed *bed, int64_t now)
     dlab_testbed_note_disturbance(bed, now);
     bed_request *request = append_request(bed, now);
     if (request == NULL) return err->code;
-    dlab_access *access = &request->access;
+    dlab_access *access = &request->routed.access;
     access->user = take_arrival(bed, now);
     access->writes = dlab_rng_unit(&bed->request_rng) >= params->read_fraction;
-    if (params->zipf > 0) access->key = (uint32_t)dlab_zipf_draw(&bed->keys, &bed->key_rng);
-    else access->key = (uint32_t)dlab_rng_below(&bed->key_rng, (uint64_t)params->keys);
+    if (params->zipf > 0) request->key = (uint32_t)dlab_zipf_draw(&bed->keys, &bed->key_rng);
+    else request->key = (uint32_t)dlab_rng_below(&bed->key_rng, (uint64_t)params->keys);
+    request->routed.shard = request->key % bed->shards.count;
+    access->key = request->key / bed->shards.count;
     access->deadline = now + bed->timeout;
     if (dlab_testbed_note_arrival(bed, request) ||
         dlab_testbed_history_add(bed, request, DLAB_HISTORY_INVOKE))
@@ -123,7 +125,7 @@ static int end_request(testbed *bed, bed_request *request, int64_t now, int outc
     bed->ended++;
     bed->request_ns += (double)(now - request->arrived);
     bed->succeeded += request->has_succeeded;
-    if (outcome == DLAB_ACCESS_UNKNOWN) dlab_testbed_charge_timeout(bed, now);
+    if (outcome == DLAB_ACCESS_UNKNOWN) dlab_testbed_charge_timeout(bed, request->routed.shard, now);
     if (now > bed->port.end) bed->port.end = now;
     dlab_testbed_note_end(bed, request);
 
@@ -131,7 +133,7 @@ static int end_request(testbed *bed, bed_request *request, int64_t now, int outc
     if (dlab_testbed_history_add(bed, request, request->has_succeeded ? DLAB_HISTORY_OK : failure))
         return bed->ctx->err.code;
     if (bed->params->clients == 0) return DLAB_OK;
-    const uint32_t client = request->access.user;
+    const uint32_t client = request->routed.access.user;
     if (request->has_succeeded) return queue_client(bed, &bed->answered, (idle_client){ now, client });
     return queue_client(bed, &bed->failed, (idle_client){ now + FAILURE_PAUSE_NS, client });
 }
@@ -146,7 +148,7 @@ int dlab_testbed_take_reply(testbed *bed, bed_request *request, int64_t now)
     }
     /* The store need only pause if a client is to send its next request, or if the run may be over. */
     bed->port.has_output |= bed->params->clients > 0 || now >= bed->port.until;
-    return end_request(bed, request, now, request->access.outcome);
+    return end_request(bed, request, now, request->routed.access.outcome);
 }
 
 /* Give up the oldest request. The store keeps its access until it replies. */
@@ -155,7 +157,8 @@ static int expire_oldest(testbed *bed, int64_t now)
     bed_request *request = bed->oldest;
     if (end_request(bed, request, request->arrived + bed->timeout, DLAB_ACCESS_UNKNOWN))
         return bed->ctx->err.code;
-    return bed->server.cancel != NULL ? bed->server.cancel(bed->server.self, now, &request->access) : DLAB_OK;
+    return bed->server.cancel != NULL ? bed->server.cancel(bed->server.self, now, &request->routed.access)
+                                      : DLAB_OK;
 }
 
 static int count_ended_requests(testbed *bed)

@@ -21,14 +21,15 @@ static void measure_machine(const bed_reading *start, const bed_reading *end, ui
     const dlab_usage *after = &end->usage[node];
     const int64_t sending = after->sending_ns - before->sending_ns;
     const int64_t receiving = after->receiving_ns - before->receiving_ns;
-    const int64_t busy[DLAB_TESTBED_RESOURCES] = {
+    const int64_t busy[DLAB_RESOURCE_COUNT] = {
         [DLAB_RESOURCE_PROCESSOR] = after->processing_ns - before->processing_ns,
         [DLAB_RESOURCE_NETWORK_CARD] = sending > receiving ? sending : receiving,
         [DLAB_RESOURCE_DISK] = after->disk_ns - before->disk_ns,
         [DLAB_RESOURCE_REPLAY] = after->replay_ns - before->replay_ns,
         [DLAB_RESOURCE_LINK] = 0, /* several links have no common capacity */
+        [DLAB_RESOURCE_WORKERS] = after->work_ns - before->work_ns,
     };
-    for (int resource = 0; resource < DLAB_TESTBED_RESOURCES; resource++)
+    for (int resource = 0; resource < DLAB_RESOURCE_COUNT; resource++)
         shares[resource] = share_of_time(busy[resource], start, end);
 }
 
@@ -39,7 +40,7 @@ static double busy_share(const bed_reading *start, const bed_reading *end, uint3
     if (resource == DLAB_RESOURCE_DISK && in_fsyncs > 0) return share_of_time(in_fsyncs, start, end);
     if (resource == DLAB_RESOURCE_LINK)
         return share_of_time(end->usage[node].link_ns - start->usage[node].link_ns, start, end);
-    double shares[DLAB_TESTBED_RESOURCES];
+    double shares[DLAB_RESOURCE_COUNT];
     measure_machine(start, end, node, shares);
     return shares[resource];
 }
@@ -48,9 +49,9 @@ static double busy_share(const bed_reading *start, const bed_reading *end, uint3
 static bed_bottleneck fullest_of_machine(const bed_reading *start, const bed_reading *end, uint32_t node)
 {
     bed_bottleneck fullest = { .utilisation = 0 };
-    double shares[DLAB_TESTBED_RESOURCES];
+    double shares[DLAB_RESOURCE_COUNT];
     measure_machine(start, end, node, shares);
-    for (int resource = 0; resource < DLAB_TESTBED_RESOURCES; resource++)
+    for (int resource = 0; resource < DLAB_RESOURCE_COUNT; resource++)
         if (shares[resource] > fullest.utilisation)
             fullest = (bed_bottleneck){ resource + 1, (int32_t)node, shares[resource] };
     return fullest;
@@ -67,26 +68,31 @@ static bed_bottleneck find_fullest(const bed_reading *start, const bed_reading *
 }
 
 /* Have the links of a machine been nearly always busy of late? A span is at least a quarter of a timeout. */
-static bool are_links_full(testbed *bed, int64_t now, uint32_t node, int64_t busy_ns)
+static bool are_links_full(const testbed *bed, bed_link_use *use, int64_t now, int64_t busy_ns)
 {
-    bed_link_use *use = &bed->link_use[node];
     const int64_t span = now - use->time;
     if (span > bed->timeout / 4)
         *use = (bed_link_use){ now, busy_ns, (double)(busy_ns - use->busy_ns) >= NEARLY_FULL * (double)span };
     return use->is_full;
 }
 
-/* A request without a reply has no critical path. It counts as having waited for every backlog there is. A
+/* A request without a reply has no critical path. It counts as having waited for every backlog of its group. A
  * sender's window hides the backlog of a full link, so that counts for the whole timeout. */
-void dlab_testbed_charge_timeout(testbed *bed, int64_t now)
+void dlab_testbed_charge_timeout(testbed *bed, uint32_t shard, int64_t now)
 {
-    const dlab_server *server = &bed->server;
-    for (uint32_t node = 0; server->usage != NULL && node < DLAB_TESTBED_NODES_MAX; node++) {
+    const dlab_estate *estate = &bed->shards.estate;
+    const dlab_server *server = estate->is_shared ? &bed->shards.groups[shard].server : &bed->server;
+    /* A store with a fixed number of servers can have more than the test bed has machines. */
+    const uint32_t size = estate->is_shared ? estate->tenants[shard].count : DLAB_TESTBED_NODES_MAX;
+    if (bed->link_use == NULL)
+        bed->link_use = dlab_alloc(bed->ctx, (size_t)bed->shards.count * size, sizeof *bed->link_use);
+    for (uint32_t replica = 0; server->usage != NULL && bed->link_use != NULL && replica < size; replica++) {
+        const uint32_t node = estate->is_shared ? estate->tenants[shard].machine_of[replica] : replica;
         dlab_usage usage = { .processing_ns = 0 };
-        if (!server->usage(server->self, now, node, &usage)) return;
-        if (are_links_full(bed, now, node, usage.link_ns))
+        if (!server->usage(server->self, now, replica, &usage)) return;
+        if (are_links_full(bed, &bed->link_use[shard * size + replica], now, usage.link_ns))
             usage.backlog_ns[DLAB_RESOURCE_LINK] = bed->timeout;
-        for (int resource = 0; resource < DLAB_TESTBED_RESOURCES; resource++) {
+        for (int resource = 0; resource < DLAB_RESOURCE_COUNT; resource++) {
             const int64_t backlog = usage.backlog_ns[resource];
             bed->unanswered_ns[node][resource] += backlog < bed->timeout ? backlog : bed->timeout;
         }
@@ -119,7 +125,7 @@ static bool holds_requests_up(const bed_reading *start, const bed_reading *end, 
  * A disk with group commit is nearly always busy, also while requests wait for something else. */
 static bool is_minor_cause(const bed_reading *start, const bed_reading *end, uint32_t node, int resource)
 {
-    double shares[DLAB_TESTBED_RESOURCES];
+    double shares[DLAB_RESOURCE_COUNT];
     measure_machine(start, end, node, shares);
     if (!end->usage[node].reports_waits || shares[resource] >= NEARLY_FULL) return false;
     double waiting = 0;
@@ -135,7 +141,7 @@ static bed_bottleneck find_most_awaited(const bed_reading *start, const bed_read
     bed_bottleneck found = { .resource = 0 };
     double most_waiting = 0;
     for (uint32_t node = first; node < last; node++) {
-        for (int resource = 0; resource < DLAB_TESTBED_RESOURCES; resource++) {
+        for (int resource = 0; resource < DLAB_RESOURCE_COUNT; resource++) {
             const double waiting = mean_waiting(start, end, node, resource);
             const double busy = busy_share(start, end, node, resource);
             if (waiting <= most_waiting || !holds_requests_up(start, end, waiting, busy)) continue;
@@ -263,6 +269,15 @@ static void account_for_closed_overload(testbed *bed)
                           dlab_testbed_bottlenecks[fullest.resource], machine_to_name(bed, fullest));
 }
 
+static uint32_t count_replicas(const dlab_estate *estate, uint32_t machine)
+{
+    if (!estate->is_shared) return 1;
+    uint32_t replicas = 0;
+    for (uint32_t tenant = 0; tenant < estate->tenant_count; tenant++)
+        replicas += estate->tenants[tenant].replica_on[machine] != DLAB_NO_REPLICA;
+    return replicas;
+}
+
 int dlab_testbed_machines_report(testbed *bed)
 {
     const bed_reading *start = &bed->quarters[0];
@@ -275,14 +290,17 @@ int dlab_testbed_machines_report(testbed *bed)
     else account_for_closed_overload(bed);
 
     for (uint32_t node = 0; node < end->machines && bed->ctx->err.code == DLAB_OK; node++) {
-        double shares[DLAB_TESTBED_RESOURCES];
+        double shares[DLAB_RESOURCE_COUNT];
         measure_machine(start, end, node, shares);
         const dlab_testbed_machine row = { .node = node,
                                            .processor = shares[DLAB_RESOURCE_PROCESSOR],
                                            .network_card = shares[DLAB_RESOURCE_NETWORK_CARD],
                                            .disk = busy_share(start, end, node, DLAB_RESOURCE_DISK),
                                            .replay = shares[DLAB_RESOURCE_REPLAY],
-                                           .disk_bandwidth = shares[DLAB_RESOURCE_DISK] };
+                                           .disk_bandwidth = shares[DLAB_RESOURCE_DISK],
+                                           .workers = shares[DLAB_RESOURCE_WORKERS],
+                                           .replicas = count_replicas(&bed->shards.estate, node),
+                                           .leads = bed->has_leaders ? (double)bed->leads[node] : NAN };
         (void)dlab_emit(bed->ctx, DLAB_TESTBED_MACHINES, &row);
     }
     return bed->ctx->err.code;

@@ -8,11 +8,7 @@
 const char *const dlab_testbed_bottlenecks[] = { "none", DLAB_RESOURCES(DLAB_NAME_) NULL };
 
 /* The busiest machine is a choice, because the mean of machines' numbers means nothing. */
-#define TEN(tens) \
-    tens "0", tens "1", tens "2", tens "3", tens "4", tens "5", tens "6", tens "7", tens "8", tens "9"
-static const char *const machine_numbers[DLAB_TESTBED_NODES_MAX + 1] = {
-    TEN(""), TEN("1"), TEN("2"), TEN("3"), TEN("4"), TEN("5"), "60", "61", "62", "63", NULL
-};
+static const char *const machine_numbers[] = { MACHINE_NUMBERS, NULL };
 
 #define PHRASES(...) ((const char *const[]){ __VA_ARGS__, NULL })
 

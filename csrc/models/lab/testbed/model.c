@@ -54,6 +54,31 @@ static dlab_time_scales time_scales(const void *row, const dlab_pool *pool)
     return scales;
 }
 
+/* In each interval a leader handles its timer and a reply from each follower, and a follower one message. */
+static void warn_of_heartbeats(const dlab_testbed_design *design, const dlab_pool *pool, dlab_warnings *to)
+{
+    const dlab_testbed_params *params = design->params;
+    if (params->shards <= 1 || !dlab_takes_time(&params->processing)) return;
+    uint32_t inputs[DLAB_TESTBED_NODES_MAX] = { 0 };
+    uint32_t busiest = 0;
+    for (uint32_t shard = 0; shard < params->shards; shard++) {
+        const dlab_tenancy group = dlab_testbed_place(params, &design->sites, shard);
+        for (uint32_t replica = 0; replica < group.count; replica++) {
+            const uint32_t machine = group.machine_of[replica];
+            inputs[machine] += replica == 0 ? group.count : 1;
+            if (inputs[machine] > inputs[busiest]) busiest = machine;
+        }
+    }
+    const double interval = dlab_testbed_design_traits(design).heartbeat_interval;
+    const double share = inputs[busiest] * dlab_distribution_mean(&params->processing, pool) / interval;
+    if (share >= 0.5)
+        dlab_warn_about(
+            to, DLAB_WARNING_SETTING, "shards",
+            "the heartbeats of %lld groups alone need at least %.0f %% of the processor of machine %u: "
+            "add machines, or raise model.heartbeat_interval",
+            (long long)params->shards, 100 * share, busiest);
+}
+
 static void warn(const void *row, const dlab_pool *pool, dlab_warnings *to)
 {
     const dlab_testbed_params *params = row;
@@ -61,6 +86,7 @@ static void warn(const void *row, const dlab_pool *pool, dlab_warnings *to)
     dlab_testbed_design design;
     if (dlab_testbed_design_open(&design, params, pool, &ignored)) return;
     dlab_testbed_design_warn(&design, to);
+    warn_of_heartbeats(&design, pool, to);
     if (params->timeout <= design.terms.round_trip)
         dlab_warn_about(to, DLAB_WARNING_SETTING, "timeout",
                         "timeout = %g s is not above the longest round trip of %.3g s, so requests can fail "
@@ -84,7 +110,7 @@ static double steps(const void *row, const dlab_pool *pool)
     if (dlab_testbed_design_open(&design, params, pool, &ignored))
         return params->arrival_rate * params->duration;
     const double requests = dlab_testbed_expected_requests(&design);
-    const double store_steps = dlab_setup_steps(design.fitted);
+    const double store_steps = dlab_setup_steps(design.fitted) * dlab_testbed_shard_count(params);
     dlab_testbed_design_close(&design);
     return requests + (isnan(store_steps) ? requests : store_steps);
 }
@@ -110,12 +136,21 @@ const dlab_model dlab_lab_testbed = {
     .doc = "Runs Raft, Multi-Paxos, a leader with followers, a leaderless store or your own component on the "
            "same machines, map, requests and faults. Shows throughput and latency beside their price in lost "
            "writes and stale reads, and names the processor, network card or disk that limits each design.",
-    .leaves_out = "transactions, scans, compare-and-set, storage engines, and machines with several cores",
-    .rules = DLAB_RULES({ .text = "Requests arrive whether or not earlier ones were answered, and latency "
-                                  "counts from the arrival.",
-                          .when = "not clients" },
-                        { .text = "A request reads or writes one key, and all values have one size." },
-                        { .text = "All machines are alike, and clients cost nothing." }),
+    .leaves_out = "transactions, scans, compare-and-set, storage engines, the rebalancing of shards, and "
+                  "merged heartbeats",
+    .rules = DLAB_RULES(
+        { .text = "Requests arrive whether or not earlier ones were answered, and latency "
+                  "counts from the arrival.",
+          .when = "not clients" },
+        { .text = "A request reads or writes one key, and all values have one size." },
+        { .text = "Key k belongs to shard k mod shards, so the most popular keys are in different "
+                  "shards. A hash spreads them less evenly.",
+          .when = "shards > 1" },
+        { .text = "Each group runs the protocol by itself, with heartbeats of its own. Its replicas "
+                  "share their machines' resources and faults. Traces and scenes show the messages of "
+                  "shard 0 only.",
+          .when = "shards > 1" },
+        { .text = "All machines are alike, and clients cost nothing." }),
     .source =
         "Ailijiang, Charapko and Demirbas, Dissecting the Performance of Strongly-Consistent Replication "
         "Protocols (SIGMOD 2019); Schroeder, Wierman and Harchol-Balter, Open Versus Closed (NSDI 2006)",
@@ -139,10 +174,12 @@ const dlab_model dlab_lab_testbed = {
     .bottleneck = "bottleneck bottleneck_node",
     .failures = "violations lost 1-is_linearizable stale_fraction 1-success_ratio unavailability",
     .course = "series.offered|throughput series.latency_p99 series.success_ratio",
-    .omissions = DLAB_OMISSIONS({ .times = "latency read_latency write_latency" },
-                                { .times = "latency read_latency write_latency",
-                                  .table = "sites",
-                                  .what = "requests from this site fail" }),
+    .omissions =
+        DLAB_OMISSIONS({ .times = "latency read_latency write_latency" },
+                       { .times = "latency read_latency write_latency",
+                         .table = "sites",
+                         .what = "requests from this site fail" },
+                       { .times = "latency", .table = "shards", .what = "requests to this shard fail" }),
     .varying = DLAB_WHENS(DLAB_WHEN_NEVER("failure_timeout heartbeat_interval retry_timeout copies")),
     .results_version = 2,
     .load = { .rates = "arrival_rate", .when = "not clients" },

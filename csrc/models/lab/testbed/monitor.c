@@ -27,7 +27,8 @@ int dlab_testbed_monitor_open(testbed *bed)
 {
     dlab_ctx *ctx = bed->ctx;
     bed->latest_acknowledged = dlab_alloc(ctx, (size_t)bed->params->keys, sizeof *bed->latest_acknowledged);
-    if (bed->latest_acknowledged == NULL || open_sites(bed)) return ctx->err.code;
+    if (bed->latest_acknowledged == NULL || open_sites(bed) || dlab_testbed_shard_results_open(bed))
+        return ctx->err.code;
     const dlab_testbed_write first_values = {
         .arrived = -1, .ended = -1, .first_seen = -1, .is_acknowledged = true
     };
@@ -41,11 +42,11 @@ static bool store_takes_write(const testbed *bed, const dlab_access *access)
 
 int dlab_testbed_note_arrival(testbed *bed, bed_request *request)
 {
-    dlab_access *access = &request->access;
+    dlab_access *access = &request->routed.access;
     request->site = bed->site_of_group[access->user % bed->design.sites.groups];
     if (dlab_recording(bed->ctx)) dlab_testbed_show_arrival(bed, request);
     if (!access->writes) {
-        request->write_id = bed->latest_acknowledged[access->key];
+        request->write_id = bed->latest_acknowledged[request->key];
         return DLAB_OK;
     }
     request->write_id = (uint32_t)bed->writes.count;
@@ -53,6 +54,7 @@ int dlab_testbed_note_arrival(testbed *bed, bed_request *request)
     const dlab_testbed_write write = { .arrived = request->arrived,
                                        .first_seen = DLAB_NEVER,
                                        .site = request->site,
+                                       .shard = (uint16_t)request->routed.shard,
                                        .was_possible =
                                            bed->faults_under_way > 0 && store_takes_write(bed, access) };
     return dlab_rows_push(&bed->writes, bed->ctx->arena.memory, &bed->ctx->err, write);
@@ -62,13 +64,13 @@ int dlab_testbed_note_arrival(testbed *bed, bed_request *request)
  * Of two concurrent writes, either may win. A write that failed can have been seen too. */
 static bool is_stale(const testbed *bed, const bed_request *read)
 {
-    if (read->access.value >= read->write_id) return false;
-    return bed->writes.rows[read->access.value].first_seen <= bed->writes.rows[read->write_id].arrived;
+    if (read->routed.access.value >= read->write_id) return false;
+    return bed->writes.rows[read->routed.access.value].first_seen <= bed->writes.rows[read->write_id].arrived;
 }
 
 static void note_value_seen(testbed *bed, const bed_request *request)
 {
-    const uint32_t id = request->access.writes ? request->write_id : request->access.value;
+    const uint32_t id = request->routed.access.writes ? request->write_id : request->routed.access.value;
     if (id < bed->writes.count && bed->writes.rows[id].first_seen == DLAB_NEVER)
         bed->writes.rows[id].first_seen = request->ended;
 }
@@ -76,17 +78,18 @@ static void note_value_seen(testbed *bed, const bed_request *request)
 void dlab_testbed_note_end(testbed *bed, const bed_request *request)
 {
     if (dlab_recording(bed->ctx))
-        dlab_testbed_show_end(bed, request,
-                              request->has_succeeded && !request->access.writes && is_stale(bed, request));
+        dlab_testbed_show_end(
+            bed, request, request->has_succeeded && !request->routed.access.writes && is_stale(bed, request));
     const bool is_measured = request->ended >= bed->port.from && request->ended < bed->port.until;
     bed->sites[request->site].throughput.num += is_measured && request->has_succeeded;
+    bed->shard_rows[request->routed.shard].throughput.num += is_measured && request->has_succeeded;
     if (request->has_succeeded) note_value_seen(bed, request);
-    if (!request->access.writes) return;
+    if (!request->routed.access.writes) return;
     dlab_testbed_write *write = &bed->writes.rows[request->write_id];
     write->ended = request->ended;
     write->is_acknowledged = request->has_succeeded;
-    write->was_possible = write->was_possible && store_takes_write(bed, &request->access);
-    uint32_t *latest = &bed->latest_acknowledged[request->access.key];
+    write->was_possible = write->was_possible && store_takes_write(bed, &request->routed.access);
+    uint32_t *latest = &bed->latest_acknowledged[request->key];
     if (request->has_succeeded && request->write_id > *latest) *latest = request->write_id;
 }
 
@@ -100,13 +103,16 @@ void dlab_testbed_count_request(testbed *bed, const bed_request *request)
     }
     if (request->arrived < bed->port.from) return;
     dlab_testbed_site *site = &bed->sites[request->site];
+    dlab_testbed_shard *shard = &bed->shard_rows[request->routed.shard];
     dlab_ratio_add(&site->success_ratio, request->has_succeeded, 1);
+    dlab_ratio_add(&shard->success_ratio, request->has_succeeded, 1);
     if (!request->has_succeeded) return;
 
-    const bool writes = request->access.writes;
+    const bool writes = request->routed.access.writes;
     if (!writes && request->write_id != 0) dlab_ratio_add(&site->stale_fraction, is_stale(bed, request), 1);
     dlab_histogram_record(&bed->metrics->latency, latency);
     dlab_histogram_record(writes ? &bed->metrics->write_latency : &bed->metrics->read_latency, latency);
+    if (dlab_wants(bed->ctx, DLAB_TESTBED_SHARDS)) dlab_histogram_record(&shard->latency, latency);
     if (!dlab_wants(bed->ctx, DLAB_TESTBED_SITES)) return;
     dlab_histogram_record(&site->latency, latency);
     dlab_histogram_record(writes ? &site->write_latency : &site->read_latency, latency);
@@ -119,37 +125,24 @@ static void count_lost_writes(testbed *bed)
 {
     if (dlab_setup_model(bed->design.fitted) == dlab_hosted_store_descriptor()) {
         for (uint16_t row = 0; row < bed->site_count; row++) bed->sites[row].lost = NAN;
+        for (uint32_t shard = 0; shard < bed->shards.count; shard++) bed->shard_rows[shard].lost = NAN;
         return;
     }
     for (size_t id = 1; id < bed->writes.count; id++) {
         const dlab_testbed_write *write = &bed->writes.rows[id];
         if (write->arrived < bed->port.from || !write->is_acknowledged || write->effects > 0) continue;
-        bed->sites[write->site].lost += write->was_undone || !bed->may_skip_writes;
+        const bool is_lost = write->was_undone || !bed->may_skip_writes;
+        bed->sites[write->site].lost += is_lost;
+        bed->shard_rows[write->shard].lost += is_lost;
     }
-}
-
-static double measure_outages(testbed *bed, const dlab_testbed_write *writes, size_t count)
-{
-    const dlab_testbed_write_log log = { .writes = writes,
-                                         .count = count,
-                                         .from = bed->port.from,
-                                         .until = bed->port.until,
-                                         .round_trip = dlab_ns(bed->design.terms.round_trip),
-                                         .timeout = bed->timeout,
-                                         .first_fault = bed->first_fault };
-    return dlab_testbed_unavailability(&log, bed->ctx);
 }
 
 static int emit_sites(testbed *bed, double seconds)
 {
     dlab_ctx *ctx = bed->ctx;
-    dlab_testbed_write *local_writes = dlab_alloc(ctx, bed->writes.count, sizeof *local_writes);
     for (uint16_t row = 0; row < bed->site_count && ctx->err.code == DLAB_OK; row++) {
-        size_t count = 0;
-        for (size_t id = 1; id < bed->writes.count; id++)
-            if (bed->writes.rows[id].site == row) local_writes[count++] = bed->writes.rows[id];
         dlab_testbed_site *site = &bed->sites[row];
-        site->unavailability = measure_outages(bed, local_writes, count);
+        site->unavailability = dlab_testbed_mean_unavailability(bed, row);
         site->offered = (dlab_ratio){ site->success_ratio.den, seconds };
         site->throughput.den = seconds;
         (void)dlab_emit(ctx, DLAB_TESTBED_SITES, site);
@@ -175,6 +168,7 @@ int dlab_testbed_monitor_report(testbed *bed)
         metrics->lost += site->lost;
     }
     metrics->offered = metrics->success_ratio.den / seconds;
-    metrics->unavailability = measure_outages(bed, bed->writes.rows + 1, bed->writes.count - 1);
+    metrics->unavailability = dlab_testbed_mean_unavailability(bed, ALL_SITES);
+    if (dlab_testbed_emit_shards(bed)) return bed->ctx->err.code;
     return dlab_wants(bed->ctx, DLAB_TESTBED_SITES) ? emit_sites(bed, seconds) : bed->ctx->err.code;
 }

@@ -8,6 +8,7 @@ typedef struct dlab_testbed_write {
     int64_t first_seen;     /* ns: its acknowledgement or the first read that returned it; DLAB_NEVER: none */
     uint32_t effects;       /* that the store has reported and not undone */
     uint16_t site;          /* its row in the table `sites` */
+    uint16_t shard;
     bool is_acknowledged, was_undone;
     bool was_possible; /* it arrived during a fault, but the store could take it both then and at its end */
 } dlab_testbed_write;

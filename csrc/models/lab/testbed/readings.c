@@ -60,6 +60,7 @@ static int read_quarter(testbed *bed, int64_t now)
 {
     const dlab_server *server = &bed->server;
     dlab_testbed_read_totals(bed, now, &bed->quarters[bed->quarter_count++]);
+    if (now == bed->port.until) dlab_testbed_note_leaders(bed);
     if (now == bed->port.until && server->traffic != NULL) {
         uint64_t messages = 0;
         uint64_t bytes = 0;

@@ -13,7 +13,7 @@ int dlab_testbed_replicas_open(dlab_testbed_replicas *replicas, uint32_t count, 
                                count);
 }
 
-static dlab_replica_status read_status(const dlab_server *server, uint32_t machine)
+dlab_replica_status dlab_testbed_read_status(const dlab_server *server, uint32_t machine)
 {
     dlab_replica_status status = { .leads = NAN,
                                    .lag = NAN,
@@ -46,12 +46,6 @@ static dlab_testbed_replication compare(const dlab_replica_status *start, const 
     return columns;
 }
 
-/* Add a value to a sum, which is NaN until a machine has such a value. */
-static void add_if_defined(double *sum, double value)
-{
-    if (!isnan(value)) *sum = isnan(*sum) ? value : *sum + value;
-}
-
 /* The lag of a machine that is down only grows, and would hide that of the others. */
 static void add_machine(dlab_testbed_replication *together, const dlab_testbed_replication *machine,
                         bool is_down)
@@ -76,7 +70,7 @@ int dlab_testbed_replicas_read(dlab_testbed_replicas *replicas, const dlab_serve
                                             .server_resends = NAN,
                                             .snapshots_sent = NAN };
     for (uint32_t machine = 0; machine < replicas->count; machine++) {
-        const dlab_replica_status status = read_status(server, machine);
+        const dlab_replica_status status = dlab_testbed_read_status(server, machine);
         dlab_testbed_replica *row = &replicas->rows[machine];
         row->leads = status.leads;
         row->replication =

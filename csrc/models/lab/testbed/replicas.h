@@ -14,6 +14,15 @@ typedef struct dlab_testbed_replicas {
     int64_t start;                 /* ns */
 } dlab_testbed_replicas;
 
+/* Add a value to a sum, which is NaN until there is such a value. */
+static inline void add_if_defined(double *sum, double value)
+{
+    if (!isnan(value)) *sum = isnan(*sum) ? value : *sum + value;
+}
+
+/* The status of a machine, as far as the server reports it. */
+dlab_replica_status dlab_testbed_read_status(const dlab_server *server, uint32_t machine);
+
 /* Begin with intervals of this length in s. */
 int dlab_testbed_replicas_open(dlab_testbed_replicas *replicas, uint32_t count, double length, dlab_ctx *ctx);
 

@@ -98,22 +98,26 @@ static int open_port(testbed *bed)
     return DLAB_OK;
 }
 
-static void name_violated_invariant(testbed *bed, const dlab_setup_result *result)
+static void count_violations(testbed *bed, const dlab_setup_result *result)
 {
-    const dlab_field *broken = dlab_layout_find(&bed->design.fitted->metrics, "broken", "", NULL);
-    if (bed->metrics->violations == 0 || broken == NULL || broken->choices == NULL) return;
+    const dlab_layout *metrics = &bed->design.fitted->metrics;
+    const dlab_field *violations = dlab_layout_find(metrics, "violations", "", NULL);
+    if (violations == NULL || violations->type != DLAB_INT) return;
+    const int64_t count = (int64_t)dlab_field_number(violations, result->metrics);
+    bed->metrics->violations += count;
+    const dlab_field *broken = count > 0 ? dlab_layout_find(metrics, "broken", "", NULL) : NULL;
+    if (broken == NULL || broken->choices == NULL) return;
     for (int invariant = 1; broken->choices[invariant] != NULL; invariant++)
         if (dlab_field_number(broken, result->metrics) == invariant)
             dlab_happened(bed->ctx, "model", true, "the design violated its invariant '%s'",
                           broken->choices[invariant]);
 }
 
-/* Every design gets the same key, and so the same drawn faults. */
 static int run_store(testbed *bed)
 {
     dlab_ctx *ctx = bed->ctx;
-    dlab_setup *store = bed->design.fitted;
-    dlab_setup_result result;
+    dlab_testbed_shards *shards = &bed->shards;
+    const char *name = dlab_setup_model(bed->design.fitted)->name;
     uint32_t wanted;
     if (dlab_testbed_design_tables(&bed->design, ctx->pool, &wanted, &ctx->err)) return ctx->err.code;
     if (!dlab_wants(ctx, DLAB_TESTBED_COMPONENT_ROWS)) wanted = 0;
@@ -121,22 +125,27 @@ static int run_store(testbed *bed)
     /* Asking for the store's histograms must not change the warnings, so their trends are not noted. */
     struct dlab_trends *trends = ctx->account != NULL ? ctx->account->trends : NULL;
     if (trends != NULL) ctx->account->trends = NULL;
-    const int code = dlab_setup_run_at(store, &bed->port, dlab_child_key(ctx->key, 0), wanted, &result, ctx);
+    const int code = dlab_testbed_shards_run(shards, wanted);
     if (trends != NULL) ctx->account->trends = trends;
     if (code != DLAB_OK) return code;
     if (bed->server.access == NULL)
-        return dlab_fail(&ctx->err, DLAB_EINVAL, "%s did not call dlab_port_serve",
-                         dlab_setup_model(store)->name);
-    dlab_testbed_design_report(&bed->design, &result, bed->metrics);
-    name_violated_invariant(bed, &result);
-    return dlab_testbed_emit_design_results(&bed->design, &result, ctx);
+        return dlab_fail(&ctx->err, DLAB_EINVAL, "%s did not call dlab_port_serve", name);
+    if (dlab_testbed_has_work(bed->params) && bed->succeeded > 0 && !shards->estate.has_executed)
+        return dlab_fail(&ctx->err, DLAB_EINVAL,
+                         "%s does not mark its reads and writes with dlab_execute, so it cannot pay for "
+                         "read_work, write_work or service",
+                         name);
+    bed->metrics->traits = dlab_testbed_design_traits(&bed->design);
+    for (uint32_t shard = 0; shard < shards->count; shard++) count_violations(bed, &shards->results[shard]);
+    return dlab_testbed_emit_design_results(&bed->design, shards->results, ctx);
 }
 
 static int run_design(testbed *bed)
 {
     dlab_ctx *ctx = bed->ctx;
-    if (open_port(bed) || dlab_testbed_monitor_open(bed) || dlab_testbed_readings_open(bed) ||
-        dlab_testbed_history_open(bed) || run_store(bed))
+    if (open_port(bed) || dlab_testbed_shards_open(&bed->shards, &bed->design, &bed->port, ctx) ||
+        dlab_testbed_monitor_open(bed) || dlab_testbed_readings_open(bed) || dlab_testbed_history_open(bed) ||
+        run_store(bed))
         return ctx->err.code;
     if (dlab_testbed_emit_intervals(bed, DLAB_NEVER) || dlab_testbed_monitor_report(bed) ||
         dlab_testbed_machines_report(bed) || dlab_testbed_history_check(bed))
@@ -162,6 +171,7 @@ int dlab_testbed_run(const void *params, void *metrics, dlab_ctx *ctx)
     const int code = run_design(bed);
     if (bed->history.memory != NULL) dlab_history_close(&bed->history);
     dlab_rows_free(&bed->writes, ctx->arena.memory);
+    dlab_testbed_shards_close(&bed->shards);
     dlab_testbed_design_close(&bed->design);
     return code;
 }

@@ -8,7 +8,7 @@ static const int64_t USAGE_SPAN_NS = 100000000; /* the shortest time over which 
 
 static uint32_t clients_of(const testbed *bed, const bed_request *request)
 {
-    return DLAB_FIRST_GROUP_ACTOR + request->access.user % bed->design.sites.groups;
+    return DLAB_FIRST_GROUP_ACTOR + request->routed.access.user % bed->design.sites.groups;
 }
 
 int dlab_testbed_scene_open(testbed *bed)
@@ -62,7 +62,7 @@ void dlab_testbed_show_end(const testbed *bed, const bed_request *request, bool 
     const uint32_t clients = clients_of(bed, request);
     const int64_t now = request->ended;
     const double latency = dlab_seconds(now - request->arrived);
-    const char *operation = request->access.writes ? "write" : "read";
+    const char *operation = request->routed.access.writes ? "write" : "read";
     const char *outcome = is_stale ? "stale" : "answered";
     if (request->has_succeeded) {
         dlab_scene_sample(scene, now, clients, "answered", 1);

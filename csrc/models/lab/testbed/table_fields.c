@@ -46,8 +46,9 @@ static const dlab_field replica_columns[] = {
     DLAB_FIELD(dlab_testbed_replica, time, .unit = "s", .max = INFINITY, .timing = DLAB_AT_START,
                .doc = "Start of the interval."),
     DLAB_FIELD(dlab_testbed_replica, node, .max = DLAB_TESTBED_NODES_MAX, .doc = "Number of the machine."),
-    DLAB_FIELD(dlab_testbed_replica, leads, .max = 1, .may_be_nan = true, .timing = DLAB_AT_END,
-               .label = "Is the leader", .doc = "1 if it runs and takes itself for the leader, otherwise 0."),
+    DLAB_FIELD(dlab_testbed_replica, leads, .max = DLAB_TESTBED_SHARDS_MAX, .may_be_nan = true,
+               .timing = DLAB_AT_END, .label = "Groups led",
+               .doc = "Number of groups in which it runs and takes itself for the leader."),
     REPLICATION(dlab_testbed_replica, election_attempts, .timing = DLAB_AT_END,
                 .label = "Total election attempts", .doc = "Rounds in which it has asked for votes so far."),
     REPLICATION(dlab_testbed_replica, leader_changes, .timing = DLAB_AT_END,
@@ -96,11 +97,36 @@ static const dlab_field machine_columns[] = {
     DLAB_FIELD(dlab_testbed_machine, disk_bandwidth, DLAB_MEASURED_SHARE, .label = "Disk bandwidth used",
                .doc =
                    "Share of fsync_bytes / fsync that it writes. Below 1, a busy disk can take more writes."),
+    DLAB_FIELD(dlab_testbed_machine, workers, DLAB_MEASURED_SHARE, .label = "Worker utilisation",
+               .doc = "Share of time in which its workers execute reads and writes."),
+    DLAB_FIELD(dlab_testbed_machine, replicas, .max = DLAB_TESTBED_SHARDS_MAX, .may_be_nan = true,
+               .label = "Replicas", .doc = "Number of groups that have a replica on it."),
+    DLAB_FIELD(dlab_testbed_machine, leads, .max = DLAB_TESTBED_SHARDS_MAX, .may_be_nan = true,
+               .label = "Groups led",
+               .doc = "Number of groups that it leads at the end; NaN without leaders."),
     DLAB_END,
 };
 
-#define DESIGN_NUMBER(row) \
-    DLAB_FIELD(row, service, .max = 1, .doc = "Always 0: the design is the only component.")
+static const char *const leader_names[] = { MACHINE_NUMBERS, "none", NULL };
+
+static const dlab_field shard_columns[] = {
+    DLAB_FIELD(dlab_testbed_shard, shard, .max = DLAB_TESTBED_SHARDS_MAX, .doc = "Number of the shard."),
+    DLAB_FIELD(dlab_testbed_shard, machines,
+               .doc = "Machines of its group, such as 2|3|0. The first leads first."),
+    DLAB_FIELD(dlab_testbed_shard, leader, .choices = leader_names,
+               .doc = "Machine that leads it at the end."),
+    OFFERED(dlab_testbed_shard),
+    DLAB_FIELD(dlab_testbed_shard, throughput, THROUGHPUT),
+    SUCCESS(dlab_testbed_shard),
+    LATENCY(dlab_testbed_shard),
+    UNAVAILABILITY(dlab_testbed_shard),
+    LOST(dlab_testbed_shard),
+    DLAB_END,
+};
+
+#define DESIGN_NUMBER(row)                                   \
+    DLAB_FIELD(row, service, .max = DLAB_TESTBED_SHARDS_MAX, \
+               .doc = "Number of the shard; 0 for the merged metrics.")
 
 static const dlab_field design_metric_columns[] = {
     DESIGN_NUMBER(dlab_component_metric),
@@ -151,5 +177,10 @@ const dlab_table dlab_testbed_tables[] = {
                                 .row_size = sizeof(dlab_testbed_replica),
                                 .series = true,
                                 .keys = 1 },
+    [DLAB_TESTBED_SHARDS] = { .name = "shards",
+                              .doc = "Where each shard is, and what the clients saw of it.",
+                              .columns = shard_columns,
+                              .row_size = sizeof(dlab_testbed_shard),
+                              .keys = 1 },
     { .name = NULL },
 };

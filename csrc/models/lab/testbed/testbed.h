@@ -4,8 +4,15 @@
 #include <distlab/component.h>
 #include <distlab/network.h>
 
-enum { DLAB_TESTBED_NODES_MAX = 64 };
-enum { DLAB_TESTBED_RESOURCES = DLAB_RESOURCE_LINK + 1 };
+#include "engine/sim/tenants.h"
+
+enum { DLAB_TESTBED_NODES_MAX = DLAB_ESTATE_MACHINES_MAX, DLAB_TESTBED_SHARDS_MAX = 1000 };
+enum { DLAB_TESTBED_NO_LEADER = DLAB_TESTBED_NODES_MAX };
+
+#define DLAB_LEADER_PLACEMENTS(X)    \
+    X(DLAB_LEADERS_SPREAD, "spread") \
+    X(DLAB_LEADERS_PACKED, "packed")
+enum { DLAB_LEADER_PLACEMENTS(DLAB_CODE) };
 
 #define DLAB_TESTBED_BUGS(X)                                                                               \
     X(NONE, "none", "The test bed as it should be.", NULL, NULL)                                           \
@@ -34,8 +41,25 @@ typedef struct dlab_testbed_params {
     int32_t bug;
     double fsync_spread;
     dlab_phrase component_tables;
-    int32_t read_path; /* DLAB_READ_PATH_*; 0: the design's own */
+    int32_t read_path;  /* DLAB_READ_PATH_*; 0: the design's own */
+    int64_t shards;     /* 0: one group on all machines */
+    int64_t group_size; /* 0: three, if there are so many machines */
+    int32_t leaders, fsync_sharing;
+    dlab_distribution read_work, write_work, service;
+    int64_t workers;
 } dlab_testbed_params;
+
+static inline dlab_work_costs dlab_testbed_work(const dlab_testbed_params *params)
+{
+    return (dlab_work_costs){ .read = params->read_work.kind >= 0 ? &params->read_work : &params->service,
+                              .write = params->write_work.kind >= 0 ? &params->write_work : &params->service,
+                              .workers = (uint32_t)params->workers };
+}
+
+static inline bool dlab_testbed_has_work(const dlab_testbed_params *params)
+{
+    return params->read_work.kind >= 0 || params->write_work.kind >= 0 || params->service.kind >= 0;
+}
 
 typedef struct dlab_testbed_metrics {
     double throughput;
@@ -62,7 +86,8 @@ enum {
     DLAB_TESTBED_HISTORY,
     DLAB_TESTBED_COMPONENTS,
     DLAB_TESTBED_COMPONENT_ROWS,
-    DLAB_TESTBED_REPLICAS
+    DLAB_TESTBED_REPLICAS,
+    DLAB_TESTBED_SHARDS
 };
 
 /* What one machine, or all together, did for replication. NaN: the design has no such thing. */
@@ -103,7 +128,18 @@ typedef struct dlab_testbed_machine {
     int64_t node;
     double processor, network_card, disk, replay;
     double disk_bandwidth;
+    double workers, replicas, leads;
 } dlab_testbed_machine;
+
+typedef struct dlab_testbed_shard {
+    int64_t shard;
+    dlab_name machines;
+    int32_t leader; /* a machine, or DLAB_TESTBED_NO_LEADER */
+    dlab_ratio offered, throughput, success_ratio;
+    dlab_histogram latency;
+    double unavailability;
+    double lost;
+} dlab_testbed_shard;
 
 extern const dlab_field dlab_testbed_param_fields[], dlab_testbed_metric_fields[];
 extern const dlab_table dlab_testbed_tables[];

@@ -1,0 +1,94 @@
+/* What the clients saw of each shard, and the leaders at the end: the table `shards`, and the unavailability
+ * of a store in which some keys can take writes while others cannot. */
+#include "engine/containers/text.h"
+#include "models/lab/testbed/internal.h"
+
+enum { MACHINES_LISTED = 20 }; /* as many as a dlab_name holds */
+
+int dlab_testbed_shard_results_open(testbed *bed)
+{
+    const uint32_t count = bed->shards.count;
+    bed->shard_rows = dlab_alloc(bed->ctx, count, sizeof *bed->shard_rows);
+    if (bed->shard_rows == NULL || !dlab_wants(bed->ctx, DLAB_TESTBED_SHARDS)) return bed->ctx->err.code;
+    return dlab_open_rows(bed->ctx, DLAB_TESTBED_SHARDS, bed->shard_rows, count);
+}
+
+void dlab_testbed_note_leaders(testbed *bed)
+{
+    const dlab_estate *estate = &bed->shards.estate;
+    bed->has_leaders = dlab_tenancy_has_leaders(&estate->tenants[0]);
+    dlab_estate_count_leads(estate, bed->leads);
+    for (uint32_t shard = 0; shard < estate->tenant_count; shard++) {
+        const uint32_t leader = dlab_tenancy_leader(&estate->tenants[shard]);
+        bed->shard_rows[shard].leader = leader != DLAB_NO_NODE ? (int32_t)leader : DLAB_TESTBED_NO_LEADER;
+    }
+}
+
+/* Copy the writes of a site, or of all, sorted by shard and then by arrival. Those of a shard end before
+ * `ends[shard]`. */
+static void sort_writes(const testbed *bed, uint32_t site, dlab_testbed_write *sorted, size_t *ends)
+{
+    const dlab_testbed_write *first = bed->writes.rows + 1;
+    const dlab_testbed_write *last = bed->writes.rows + bed->writes.count;
+    memset(ends, 0, (bed->shards.count + 1) * sizeof *ends);
+    for (const dlab_testbed_write *write = first; write < last; write++)
+        ends[write->shard + 1] += site == ALL_SITES || write->site == site;
+    for (uint32_t shard = 1; shard < bed->shards.count; shard++) ends[shard] += ends[shard - 1];
+    for (const dlab_testbed_write *write = first; write < last; write++)
+        if (site == ALL_SITES || write->site == site) sorted[ends[write->shard]++] = *write;
+}
+
+static double measure_outages(testbed *bed, const dlab_testbed_write *writes, size_t count)
+{
+    const dlab_testbed_write_log log = { .writes = writes,
+                                         .count = count,
+                                         .from = bed->port.from,
+                                         .until = bed->port.until,
+                                         .round_trip = dlab_ns(bed->design.terms.round_trip),
+                                         .timeout = bed->timeout,
+                                         .first_fault = bed->first_fault };
+    return dlab_testbed_unavailability(&log, bed->ctx);
+}
+
+double dlab_testbed_mean_unavailability(testbed *bed, uint32_t site)
+{
+    dlab_ctx *ctx = bed->ctx;
+    const uint32_t count = bed->shards.count;
+    if (count == 1 && site == ALL_SITES)
+        return bed->shard_rows[0].unavailability =
+                   measure_outages(bed, bed->writes.rows + 1, bed->writes.count - 1);
+    if (bed->sorted_writes == NULL)
+        bed->sorted_writes = dlab_alloc(ctx, bed->writes.count, sizeof *bed->sorted_writes);
+    size_t *ends = dlab_alloc(ctx, count + 1, sizeof *ends);
+    if (ctx->err.code != DLAB_OK) return NAN;
+    sort_writes(bed, site, bed->sorted_writes, ends);
+    if (count == 1) return measure_outages(bed, bed->sorted_writes, ends[0]);
+
+    dlab_ratio mean = { 0, 0 };
+    for (uint32_t shard = 0; shard < count; shard++) {
+        dlab_testbed_shard *row = &bed->shard_rows[shard];
+        const size_t first = shard > 0 ? ends[shard - 1] : 0;
+        const double seconds = measure_outages(bed, bed->sorted_writes + first, ends[shard] - first);
+        if (site == ALL_SITES) row->unavailability = seconds;
+        if (!isnan(seconds)) dlab_ratio_add(&mean, seconds * row->success_ratio.den, row->success_ratio.den);
+    }
+    return mean.den > 0 ? mean.num / mean.den : NAN;
+}
+
+int dlab_testbed_emit_shards(testbed *bed)
+{
+    const double seconds = dlab_seconds(bed->port.until - bed->port.from);
+    for (uint32_t shard = 0; shard < bed->shards.count && dlab_wants(bed->ctx, DLAB_TESTBED_SHARDS);
+         shard++) {
+        const dlab_tenancy *group = &bed->shards.estate.tenants[shard];
+        dlab_testbed_shard *row = &bed->shard_rows[shard];
+        dlab_appender machines = dlab_appender_of(row->machines.text, sizeof row->machines.text);
+        for (uint32_t replica = 0; replica < group->count && replica < MACHINES_LISTED; replica++)
+            dlab_append(&machines, "%s%u", replica > 0 ? "|" : "", group->machine_of[replica]);
+        if (group->count > MACHINES_LISTED) dlab_append(&machines, "|...");
+        row->offered = (dlab_ratio){ row->success_ratio.den, seconds };
+        row->throughput.den = seconds;
+        if (dlab_emit(bed->ctx, DLAB_TESTBED_SHARDS, row)) break;
+    }
+    return bed->ctx->err.code;
+}
