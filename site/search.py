@@ -46,7 +46,7 @@ OTHER_NAMES = {
 }
 # Pages that have no source in docs/.
 OVERVIEWS = [
-    ("changelog.html", "Changelog", "What is new in each release."),
+    ("changelog.html", "Changelog", "Changed results and upgrade steps."),
     ("lessons/index.html#syllabus", "Syllabus", "The lessons as a course on reliability or on algorithms."),
     ("lessons/index.html#laboratories", "Laboratories", "The laboratories of the course."),
     ("map.html", "Skill map", "Which lesson builds on which."),

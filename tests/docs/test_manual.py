@@ -47,7 +47,7 @@ def test_each_guide_begins_with_a_question_and_a_picture():
 
 
 def test_a_release_names_at_most_fifteen_new_things():
-    lists = re.findall(r"\*\*New\*\*\n(.*?)\n\n", (DOCS.parent / "CHANGELOG.md").read_text(), re.DOTALL)
+    lists = re.findall(r"### New\n\n(.*?)\n\n", (DOCS.parent / "CHANGELOG.md").read_text(), re.DOTALL)
     assert max(len(re.findall(r"^ *- ", items, re.MULTILINE)) for items in lists) <= 15
 
 

@@ -19,7 +19,7 @@ from generate import fingerprints
 
 STATION = dl.Model("queueing.station")
 SETTING = {"jobs": 200, "servers": 2}
-EXPLAINED = "\n## Corrected in the next release\n\n| `queueing.station` | It was wrong. |\n"
+EXPLAINED = "\n## Unreleased\n\n| `queueing.station` | It was wrong. |\n"
 
 
 @pytest.mark.tier("quick")
@@ -62,7 +62,7 @@ def test_only_changed_results_need_a_row_in_the_table_of_corrections(part, path,
     assert difference.text == f"different {part}: {call}"
     complaints = fingerprints.record_combinations(STATION.name, "", tmp_path)
     if part in ("metrics", "tables", "theory"):
-        assert "upgrading.md" in complaints[-1]
+        assert "CHANGELOG.md" in complaints[-1]
         assert record.find_differences(STATION, tmp_path) == [difference]
         complaints = fingerprints.record_combinations(STATION.name, EXPLAINED, tmp_path)
     assert complaints == []

@@ -18,17 +18,19 @@ MODELS = [
     f"{family}.{name}" for family, name in re.findall(r"^X\(dlab_([a-z]+)_(\w+)\)", REGISTRY, re.MULTILINE)
 ]
 LINE = "a.b\tshort\t00ff\tjobs=2000000000\tmean=0.25\thash.t=0abc\tsum.t=100.00000000\n"
-UPGRADING = """# Upgrading
+CHANGELOG = """# Changelog
 
 | `a.b` | has a new parameter |
 
-## Corrected in the next release
+## Unreleased
+
+### Other corrections
 
 | model | correction |
 |---|---|
 | {} | It was wrong, unlike `a.b`. |
 
-## Corrected in 0.1.0
+## 0.1.0
 
 | `a.b` | It was wrong. |
 """
@@ -90,14 +92,14 @@ def test_only_rounding_is_allowed(old, new, same):
 
 
 def test_a_changed_result_is_recorded_only_with_its_row_in_the_table_of_corrections(tmp_path):
-    silent = UPGRADING.format("`c.d`")
-    telling = UPGRADING.format("`c.d`, `a.b`")
+    silent = CHANGELOG.format("`c.d`")
+    telling = CHANGELOG.format("`c.d`, `a.b`")
     grown, changed = LINE.replace("\thash", "\tnew=1\thash"), LINE.replace("0.25", "0.5")
     for output in (LINE, grown):
         assert fingerprints.record("a.b", output, silent, tmp_path) == []
-    assert "upgrading.md" in fingerprints.record("a.b", changed, silent, tmp_path)[-1]
-    released = telling.replace("the next release", "0.2.0")
-    assert "upgrading.md" in fingerprints.record("a.b", changed, released, tmp_path)[-1]
+    assert "CHANGELOG.md" in fingerprints.record("a.b", changed, silent, tmp_path)[-1]
+    released = telling.replace("Unreleased", "0.2.0")
+    assert "CHANGELOG.md" in fingerprints.record("a.b", changed, released, tmp_path)[-1]
     assert "no luck" in fingerprints.record("a.b", "a.b\tshort\terror\tno luck\n", telling, tmp_path)[0]
     assert fingerprints.recorded("a.b", tmp_path) == grown
     assert fingerprints.record("a.b", changed, telling, tmp_path) == []
@@ -109,7 +111,7 @@ def test_each_change_of_results_needs_a_higher_version(tmp_path, monkeypatch):
 
     def record(version, count):
         output = LINE.replace("2000000000", str(count))
-        return fingerprints.record_model("a.b", version, output, UPGRADING.format("`a.b`"), tmp_path)
+        return fingerprints.record_model("a.b", version, output, CHANGELOG.format("`a.b`"), tmp_path)
 
     assert record(version=0, count=1) == []
     assert "results_version" in record(version=0, count=2)[-1]

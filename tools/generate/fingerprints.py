@@ -5,9 +5,9 @@
 
 The record of a model is tests/models/FAMILY/NAME/fingerprints.tsv, with the lines that
 tests/models/fingerprints.c prints. A recorded result may change
-only if it was wrong, so --record refuses to change one unless the model has a row under "Corrected in the
-next release" in docs/reference/upgrading.md, and its `results_version` has risen. New models, cases, metrics
-and tables need neither. The version that was last recorded is in results_version.txt, unless it is 0.
+only if it was wrong, so --record refuses to change one unless the model has a row under "Unreleased" in
+CHANGELOG.md, and its `results_version` has risen. New models, cases, metrics and tables need
+neither. The version that was last recorded is in results_version.txt, unless it is 0.
 
 A new column of a table changes that table's cells `hash` and `sum`. Do not raise the version for that, since
 users would have to run their stored rows again. Instead, delete those cells before you record. The
@@ -38,8 +38,8 @@ from ports.compare import cases_of, compare
 
 ROOT = Path(__file__).resolve().parents[2]
 RECORD = ROOT / "tests" / "models"
-UPGRADING_PAGE = "docs/reference/upgrading.md"
-UNRELEASED_HEADING = "Corrected in the next release"
+CHANGELOG = "CHANGELOG.md"
+UNRELEASED_HEADING = "Unreleased"
 
 
 def build(folder: Path) -> Path:
@@ -77,12 +77,12 @@ def errors(output: str) -> list[str]:
     ]
 
 
-def explained(upgrading: str) -> set[str]:
-    """Return the models that the page on upgrading lists as corrected in the next release.
+def explained(changelog: str) -> set[str]:
+    """Return the models that the changelog lists as corrected in the next release.
 
     Only the first column of a table counts, because a description may mention models that did not change.
     """
-    section = upgrading.partition(f"\n## {UNRELEASED_HEADING}\n")[2].partition("\n## ")[0]
+    section = changelog.partition(f"\n## {UNRELEASED_HEADING}\n")[2].partition("\n## ")[0]
     first_cells = re.findall(r"^\|([^|\n]*)\|", section, re.MULTILINE)
     return set(re.findall(r"`([a-z]+\.[a-z_]+)`", " ".join(first_cells)))
 
@@ -91,16 +91,16 @@ def ask_for_explanation(model: str) -> str:
     """What to do before changed results can be recorded."""
     return (
         f"results of `{model}` changed: raise results_version in its descriptor, and give it a row in "
-        f'{UPGRADING_PAGE}, under "## {UNRELEASED_HEADING}"'
+        f'{CHANGELOG}, under "## {UNRELEASED_HEADING}"'
     )
 
 
-def record(model: str, output: str, upgrading: str, folder: Path = RECORD) -> list[str]:
+def record(model: str, output: str, changelog: str, folder: Path = RECORD) -> list[str]:
     """Rewrite a model's record if it differs by more than rounding. Return any reasons for refusing."""
     comparison = compare(recorded(model, folder), output)
     if failures := errors(output):
         return [*failures, "tests/models/fingerprint_cases.h has to say what else such a value needs"]
-    if comparison.changed and model not in explained(upgrading):
+    if comparison.changed and model not in explained(changelog):
         return [str(comparison), ask_for_explanation(model)]
     if comparison.wrong:
         lines = [line.partition("\t")[2] + "\n" for line in output.splitlines()]
@@ -113,19 +113,19 @@ def record(model: str, output: str, upgrading: str, folder: Path = RECORD) -> li
     return []
 
 
-def record_combinations(model: str, upgrading: str, folder: Path = RECORD) -> list[str]:
+def record_combinations(model: str, changelog: str, folder: Path = RECORD) -> list[str]:
     """Rewrite a model's combinations.txt. Return the reasons for refusing, if any."""
-    if forbidden := combinations.renew(dl.Model(model), model in explained(upgrading), folder):
+    if forbidden := combinations.renew(dl.Model(model), model in explained(changelog), folder):
         return [combinations.describe(forbidden), ask_for_explanation(model)]
     return []
 
 
-def record_model(model: str, version: int, output: str, upgrading: str, folder: Path = RECORD) -> list[str]:
+def record_model(model: str, version: int, output: str, changelog: str, folder: Path = RECORD) -> list[str]:
     """Rewrite a model's two records and its results version. Return the reasons for refusing, if any."""
     path = path_of(model, folder).with_name("results_version.txt")
     recorded_version = int(path.read_text(encoding="utf-8")) if path.exists() else 0
     has_risen = version > recorded_version
-    explanation = upgrading if has_risen else ""
+    explanation = changelog if has_risen else ""
     complaints = record(model, output, explanation, folder) + record_combinations(model, explanation, folder)
     if has_risen and not complaints:
         path.write_text(f"{version}\n", encoding="utf-8", newline="\n")
@@ -142,12 +142,12 @@ def main() -> int:
     if unknown := [name for name in args.models if name not in all_names]:
         parser.error(f"no such model: {', '.join(unknown)}")
     names, complaints = args.models or all_names, []
-    upgrading = (ROOT / UPGRADING_PAGE).read_text(encoding="utf-8")
+    changelog = (ROOT / CHANGELOG).read_text(encoding="utf-8")
     with tempfile.TemporaryDirectory() as folder, ThreadPoolExecutor(os.cpu_count()) as pool:
         program = build(Path(folder))
         for name, output in zip(names, pool.map(lambda name: computed(program, name), names), strict=True):
             if args.record:
-                complaints += record_model(name, dl.Model(name).results_version, output, upgrading)
+                complaints += record_model(name, dl.Model(name).results_version, output, changelog)
                 continue
             if (comparison := compare(recorded(name), output)).wrong:
                 complaints.append(str(comparison))

@@ -14,7 +14,7 @@ A setting can have three keys that are not parameters:
   possible step.
 - `"neighbours": {"nodes": [1, 2], "timeout": [null]}` makes each of these changes alone, and runs nothing.
   The checksums cover refusals, warnings, guarantees, closed forms and estimated steps. A difference here
-  needs no row in the page on upgrading.
+  needs no row in the changelog.
 
 After a change, `make fingerprints` does the following:
 
@@ -23,6 +23,6 @@ After a change, `make fingerprints` does the following:
 - It draws cases for a new model, and up to three for a new parameter or choice, starting from
   conditions.toml. For a parameter that is a table, append a case yourself.
 - It records another scene, warning, refusal or estimate, and a closed form that holds more often.
-- It records other metrics, tables or closed forms, and a setting that no longer runs, only once the page on
-  upgrading names the model.
+- It records other metrics, tables or closed forms, and a setting that no longer runs, only once the
+  changelog names the model.
 """

@@ -28,7 +28,7 @@ from combinations.outcome import (
 )
 from combinations.settings import draw_for_untried_options
 
-RESULTS = ("metrics", "tables", "theory")  # a change of these needs a row in the page on upgrading
+RESULTS = ("metrics", "tables", "theory")  # a change of these needs a row in the changelog
 PARTS = (*RESULTS, "scene", "messages", "estimates")
 SHOWN_MAX = 5
 

@@ -38,7 +38,7 @@ EXPECTED, LAYOUTS = (
 pytestmark = pytest.mark.filterwarnings("ignore::distlab.DistlabWarning")  # said to whoever made the calls
 RESULTS = [(kind, name) for kind in ("runs", "sweeps") for name in EXPECTED[kind]]
 
-# What was wrong in the stored results, by the names of columns and parts (see upgrading.md). A leader that
+# What was wrong in the stored results, by the names of columns and parts (see CHANGELOG.md). A leader that
 # was cut off passed for one that serves; Raft's stored runs have its probe in the middle of heal_time.
 CORRECTED = {
     "consensus.leader_election": "unavailability|downtime",

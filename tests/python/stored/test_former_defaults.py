@@ -10,8 +10,8 @@ from distlab._diagnostics.collect import refuse_idle
 from distlab._inputs.call import resolve
 from distlab.lesson._corrections import CORRECTIONS
 
-GUIDE = Path(__file__).parents[3] / "docs/reference/upgrading.md"
-HEADING = "## Defaults that changed since 0.5.0"
+GUIDE = Path(__file__).parents[3] / "CHANGELOG.md"
+HEADING = "### Defaults that changed since 0.5.0"
 
 
 def read_keywords(text):
@@ -39,7 +39,7 @@ def read_advice(cell):
 
 def read_table():
     """Yield the model, the old settings and the new ones, for each advice in the table."""
-    section = GUIDE.read_text(encoding="utf-8").partition(HEADING)[2].partition("\n## ")[0]
+    section = GUIDE.read_text(encoding="utf-8").partition(HEADING)[2].partition("\n#")[0]
     for models, _, cell in re.findall(r"(?m)^\| (`.*) \| (.*) \| (.*) \|$", section):
         for model in re.findall("`(.*?)`", models):
             if not model.startswith("dl."):  # a class, not a model

@@ -14,7 +14,7 @@ from stored_texts import RECORDED, open_link, open_scene_link, recorder
 
 pytestmark = pytest.mark.filterwarnings("ignore::distlab.DistlabWarning")  # the runs are too short
 
-# These runs now follow what is open at their end (see upgrading.md). That adds events, or corrects metrics.
+# These runs now follow what is open at their end (see CHANGELOG.md). That adds events, or corrects metrics.
 GO_ON = {
     "caching.tier",
     "consensus.coordination_service",
