@@ -59,22 +59,24 @@ def test_commands_of_make_exist():
 
 def test_the_figures_are_those_of_the_page_on_performance():
     text = PAGES["README.md"].read_text()
-    part = text[text.index("[Speed]") : text.index("## Where to go next")]
+    part = text[text.index("| Speed |") : text.index("## Where to go next")]
     figures = re.findall(r"([\d.]+) times", part)
     measured = (ROOT / "docs/performance.md").read_text()
     rows = [rf"\| {re.escape(figure)} \|.*`(events|recursion)` \|" for figure in figures]
     assert rows and all(re.search(row, measured) for row in rows)
 
 
-def test_both_pages_list_every_guide_once_in_the_same_groups():
+def test_the_manual_lists_every_page_once():
     sections = [part.partition("\n") for part in PAGES["index.md"].read_text().split("\n## ")[1:]]
     groups = {head: re.findall(r"^\| \[.+?\]\((\S+)\)", body, re.MULTILINE) for head, _, body in sections}
-    rows = re.findall(r"^\| ([A-Z][a-z ]+) \| (.*) \|$", PAGES["README.md"].read_text(), re.MULTILINE)
-    in_readme = list(groups.items())[: list(groups).index("Reference") + 1]
-    assert [(head, re.findall(r"\]\(docs/(\S+)\)", links)) for head, links in rows] == in_readme
     docs = ROOT / "docs"
     guides = [p.relative_to(docs).as_posix() for p in [*docs.glob("*.md"), *docs.glob("reference/*.md")]]
     assert sorted(["index.md", *(page for pages in groups.values() for page in pages)]) == sorted(guides)
+
+
+def test_a_newcomer_sees_five_links():
+    without_pictures = re.sub(r"^\[?!\[.*", "", PAGES["README.md"].read_text(), flags=re.MULTILINE)
+    assert without_pictures.count("](") == 5
 
 
 def test_the_paths_in_the_guides_exist():
