@@ -97,7 +97,9 @@ static void take_recorded_rate(survey *s, char *row)
     if (ref.count < 2) return;
     const dlab_arrival *arrivals = (const dlab_arrival *)s->ready.pool.tables[ref.table].rows + ref.first;
     const double span = arrivals[ref.count - 1].time - arrivals[0].time;
-    if (!(span > 0) || dlab_field_set_number(rate, row, (ref.count - 1) / span, NULL)) return;
+    if (!(span > 0)) return;
+    /* A rate outside the range is stored too, so that the row is refused and does not run at the default. */
+    dlab_field_store(rate, row, (ref.count - 1) / span);
     if (call->derived != NULL && !dlab_field_is_default(rate, row)) call->derived[k] = true;
 }
 

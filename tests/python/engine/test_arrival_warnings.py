@@ -64,6 +64,12 @@ def test_a_recording_keeps_its_pace_unless_the_call_has_a_rate(model):
     assert not sentences_about("arrival_times", model, **given)
 
 
+@pytest.mark.parametrize("recording", ["time=0; time=1e-8", dl.arrivals([0, 1e-8])], ids=["text", "log"])
+def test_a_recording_whose_rate_is_out_of_range_is_refused(recording):
+    with pytest.raises(ValueError, match="arrival_rate = 1.* is outside"):
+        resolve(STATION, {"arrival_times": recording})
+
+
 def test_each_recording_of_a_sweep_has_its_own_pace():
     even = ["time=0; time=1; time=2", "time=0; time=0.25; time=0.5"]
     sweep = dl.sweep(
