@@ -17,6 +17,12 @@ void dlab_mark_chosen(bool *chosen, const dlab_model *model, const dlab_layout *
     for (int k = 0; k < params->count; k++) chosen[k] |= dlab_word_is(parameter, params->names[k]);
 }
 
+bool dlab_call_has_chosen(const dlab_call *call, const char *name)
+{
+    const int k = dlab_layout_number(call->params, name);
+    return k >= 0 && call->chosen[k];
+}
+
 /* Has the call chosen a rate among the parameters of a group? */
 static bool has_chosen_rate(const dlab_call *call, const char *group)
 {
@@ -32,9 +38,9 @@ static bool has_chosen_rate(const dlab_call *call, const char *group)
  * serve both kinds of load has none. */
 static void close_load_of_clients(const dlab_call *call)
 {
-    const int clients = dlab_layout_number(call->params, "clients");
     const int load = dlab_layout_number(call->params, "load");
-    if (clients < 0 || load < 0 || !call->chosen[clients] || call->chosen[load]) return;
+    if (load < 0 || call->chosen[load] || !dlab_call_has_chosen(call, "clients")) return;
+    const int clients = dlab_layout_number(call->params, "clients");
     const dlab_field *count = &call->params->fields[clients], *kind = &call->params->fields[load];
     if (count->when != NULL || !count->optional || kind->type != DLAB_CHOICE ||
         has_chosen_rate(call, count->group))

@@ -30,6 +30,9 @@ typedef struct dlab_call {
 /* Mark the parameter that a setting changes. The name can be an alias, or a path such as "service.mean". */
 void dlab_mark_chosen(bool *chosen, const dlab_model *model, const dlab_layout *params, const char *name);
 
+/* Whether the model has this parameter, and the call has chosen it. */
+bool dlab_call_has_chosen(const dlab_call *call, const char *name);
+
 /* Set the defaults that follow from the chosen settings, switch on their mechanisms, see mechanisms.h, and
  * derive the lengths that were not chosen. Fail if a run would not keep a chosen value. A row that is invalid
  * for another reason is no error here. */

@@ -103,12 +103,6 @@ static void take_recorded_rate(survey *s, char *row)
     if (call->derived != NULL && !dlab_field_is_default(rate, row)) call->derived[k] = true;
 }
 
-static bool has_chosen(const dlab_call *call, const char *name)
-{
-    const int k = dlab_layout_number(call->params, name);
-    return k >= 0 && call->chosen[k];
-}
-
 bool dlab_takes_recorded_arrivals(const dlab_layout *params)
 {
     const int k = dlab_layout_number(params, "arrival_times");
@@ -144,9 +138,10 @@ static int visit_rows(const dlab_call *call, int32_t read_path, void (*visit)(su
 
 int dlab_dependent_defaults_settle(const dlab_call *call, int32_t read_path, dlab_error *err)
 {
-    const bool has_rate = has_chosen(call, "arrival_rate") || has_chosen(call, "offered_load");
-    if (has_chosen(call, "arrival_times") && !has_rate && dlab_takes_recorded_arrivals(call->params) &&
-        visit_rows(call, read_path, take_recorded_rate, err))
+    const bool has_rate =
+        dlab_call_has_chosen(call, "arrival_rate") || dlab_call_has_chosen(call, "offered_load");
+    if (dlab_call_has_chosen(call, "arrival_times") && !has_rate &&
+        dlab_takes_recorded_arrivals(call->params) && visit_rows(call, read_path, take_recorded_rate, err))
         return err->code;
     const dlab_adapter *adapter = dlab_model_adapter(call->model);
     if (adapter == NULL || adapter->dependent == NULL || adapter->set_dependent == NULL) return DLAB_OK;
