@@ -51,6 +51,12 @@ def codes(code: CodeType) -> Iterator[CodeType]:
             yield from codes(constant)
 
 
+def list_words(code: CodeType) -> set[str]:
+    """Return the names and texts in a function, any of which may be that of an attribute."""
+    words = (word for inner in codes(code) for word in (*inner.co_names, *inner.co_consts))
+    return {word for word in words if isinstance(word, str)}
+
+
 def _steps(code: CodeType) -> Iterator[Step]:
     for inner in codes(code):
         instructions = [

@@ -86,10 +86,8 @@ def _is_arithmetic(value: object, seen: set[object]) -> bool:
 
 
 def _list_names(function: types.FunctionType) -> set[str]:
-    """The names and texts in a function, any of which may be that of an attribute."""
-    codes = function_source.codes(function.__code__)
-    words = (word for code in codes for word in (code.co_name, *code.co_names, *code.co_consts))
-    return {word for word in words if isinstance(word, str)}
+    """The words in a function, and its own name, which can be that of a hook such as `__init_subclass__`."""
+    return {function.__code__.co_name, *function_source.list_words(function.__code__)}
 
 
 def _list_builtins(function: types.FunctionType) -> set[str]:

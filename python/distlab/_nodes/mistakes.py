@@ -11,9 +11,10 @@ import functools
 import inspect
 from collections.abc import Container, Iterable, Iterator
 from numbers import Real
-from types import CodeType, FunctionType
+from types import FunctionType
 from typing import TYPE_CHECKING
 
+from distlab._base import function_source
 from distlab._base.checks import RESERVED, nearest, seconds, short
 from distlab._base.notices import Notice, about_own_code
 from distlab._base.user_signature import signature_of
@@ -122,7 +123,7 @@ def mentioned(objects: Iterable[object]) -> set[str]:
         elif isinstance(item, (property, staticmethod, classmethod)):
             todo.append(item.fget if isinstance(item, property) else item.__func__)
         elif isinstance(item, FunctionType):
-            function_words = _collect_words(item.__code__)
+            function_words = function_source.list_words(item.__code__)
             words |= function_words
             used = [item.__globals__.get(word) for word in function_words]
             used.append(getattr(item, "__wrapped__", None))
@@ -130,16 +131,6 @@ def mentioned(objects: Iterable[object]) -> set[str]:
                 with contextlib.suppress(ValueError):  # a variable that is assigned later
                     used.append(cell.cell_contents)
             todo += [other for other in used if isinstance(other, FunctionType)]
-    return words
-
-
-def _collect_words(code: CodeType) -> set[str]:
-    words = set(code.co_names)
-    for value in code.co_consts:
-        if isinstance(value, CodeType):
-            words |= _collect_words(value)
-        elif isinstance(value, str):
-            words.add(value)
     return words
 
 
