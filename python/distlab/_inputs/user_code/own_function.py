@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple, cast
 
 import numpy as np
 
-from distlab._base import draws, global_generators, opened_files, user_module, user_output
+from distlab._base import draws, opened_files, user_module, user_output
 from distlab._base.aliases import Array
 from distlab._base.checks import warn
 from distlab._base.notices import about_own_code
@@ -32,18 +32,11 @@ if TYPE_CHECKING:
     from distlab._outputs.job import Job
 
 
-# Seeding is most of a row's cost, and a part of that goes to the checks of `random.Random.seed`.
-_seed_twister: Callable[[random.Random, int], None] = vars(random.Random.__mro__[1])["seed"]
-_GLOBAL_RANDOM: Any = global_generators.find("random")
-
-
 class _Random(random.Random):
     """The generator of one run. With another seed, all repetitions would be equal."""
 
-    gauss_next = None
-
     def __init__(self, key: int = 0) -> None:
-        _seed_twister(self, key)
+        random.Random.seed(self, key)
 
     seed = RandomOfRun.seed
 
@@ -214,8 +207,7 @@ class Function(Code):
 
 
 def _seed_global_generators(key: int) -> None:
-    _seed_twister(_GLOBAL_RANDOM, key + MODULE_OFFSET)
-    _GLOBAL_RANDOM.gauss_next = None  # as `random.seed` does
+    random.seed(key + MODULE_OFFSET)
     np.random.seed(key & 0xFFFFFFFF)
 
 
