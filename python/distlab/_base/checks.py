@@ -101,6 +101,11 @@ def short(value: object, width: int = 60) -> str:
     return text if len(text) <= width else text[: width - 3] + "..."
 
 
+def truncate(text: str, width: int) -> str:
+    """Return at most `width` characters of a text. A text that was cut ends with an ellipsis."""
+    return text if len(text) <= width else text[: width - 1] + "…"
+
+
 def plural(count: int, word: str) -> str:
     """A number with its noun."""
     return f"{count} {word}" if count == 1 else f"{count} {word}s"

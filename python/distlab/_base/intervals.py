@@ -14,7 +14,7 @@ from distlab._base.descriptors import Field
 UNBOUNDED = 1e15  # a bound of a metric's range counts as infinite from this magnitude on
 EXTREMES = ("maximum", "minimum")  # kinds of column that describe only the runs made, not a population
 VARIATIONS = {None: 0, True: 1, False: 2}  # maps `Range.varies` to the C enum dlab_variation
-MAY_VARY, MEETS_CHANCE, MISSES_AN_UPSET, RANDOM_FAULTS = 0, 3, 4, 5  # values of dlab_variation
+MISSES_AN_UPSET, RANDOM_FAULTS = 4, 5  # values of dlab_variation
 
 
 class Interval(NamedTuple):

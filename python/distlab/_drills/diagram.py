@@ -15,6 +15,7 @@ import numpy as np
 from distlab import _core
 from distlab._base import units
 from distlab._base.aliases import JsonObject
+from distlab._base.checks import plural
 from distlab._drills import dashboards, graphs
 from distlab._drills.playbook_values import SHARE, Briefing, Move, Telemetry, Tier, amount, span, unit_of
 from distlab._drills.series import by_place
@@ -39,10 +40,6 @@ class Call(NamedTuple):
     other: int = NOBODY
     name: str = ""
     value: float = 0.0
-
-
-def _count_text(count: int, noun: str) -> str:
-    return f"{count} {noun}{'s' if count != 1 else ''}" if count else ""
 
 
 def _first_nonempty_state(*states: str) -> JsonObject | str:
@@ -142,7 +139,7 @@ class Diagram:
             counts = {
                 level: int(((at <= time) & (at + mark_duration > time)).sum()) for level, at in times.items()
             }
-            words = ", ".join(filter(None, (_count_text(count, level) for level, count in counts.items())))
+            words = ", ".join(plural(count, level) for level, count in counts.items() if count)
             self._state(time, place, logged=words, alarm=words and "yes")
 
     def _show_moves(self) -> None:

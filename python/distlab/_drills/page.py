@@ -15,7 +15,7 @@ from distlab._drills import dashboards, graphs, staging
 from distlab._drills.playbook_values import Action, Move, amount, clock, span, unit_of
 from distlab._drills.series import by_place, value_range
 from distlab._markup import markup, reading
-from distlab._markup.markup import escape
+from distlab._markup.markup import escape, fold
 
 if TYPE_CHECKING:
     from distlab._drills.drill import Drill
@@ -54,11 +54,6 @@ def save(path: FilePath, title: str, body: str) -> str:
     """Write a block as a page of its own; returns the name of the file."""
     page = reading.document(title, "", f"<h1>{escape(title)}</h1>{body}")
     return files.write_text(path, [page, "\n"], files.PAGE)
-
-
-def fold(summary: str, body: str) -> str:
-    """A collapsible section."""
-    return f"<details><summary>{summary}</summary><div>{body}</div></details>"
 
 
 def note(body: str, kind: str = "") -> str:

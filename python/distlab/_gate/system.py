@@ -220,7 +220,7 @@ def _parse_bounds(value: object) -> tuple[str, ...]:
     return tuple(texts)
 
 
-def own_line(name: str, definition: object, parts: Iterable[str], part: str | None = None) -> Line:
+def own_line(name: str, definition: object, parts: Iterable[str]) -> Line:
     """Build a user-defined line from its dict, with keys such as fault and bound."""
     names = list(parts)
     with naming(f"line {name}"):
@@ -230,7 +230,7 @@ def own_line(name: str, definition: object, parts: Iterable[str], part: str | No
             raise unknown(f"line {name}: key", key, LINE_KEYS)
         if "bound" not in definition:
             raise ValueError('it needs a bound, such as bound = "success_ratio >= 99%"')
-        part = definition.get("part", part or (names[0] if len(names) == 1 else None))
+        part = definition.get("part", names[0] if len(names) == 1 else None)
         if part is None:
             raise ValueError(f"it needs a part: one of {', '.join(names)}")
         fault, setting = (_changes_text(definition.get(key)) for key in ("fault", "setting"))

@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from distlab import _core
+from distlab._base.checks import plural
 from distlab._grading import limits, table
 from distlab._grading.grades import UNGRADED, Grade, Grades
 from distlab._grading.table import GROUPS, UNAIDED, Difficulty
@@ -18,10 +19,6 @@ STYLES = dict(zip(GROUPS, ("unaided", "aided", "wrong", "broken", "open"), stric
 
 def _escape_text(value: str) -> str:
     return f"<bdi>{markup.escape(table.legible(value))}</bdi>"
-
-
-def _plural(count: int, thing: str) -> str:
-    return f"{count} {thing}{'s' if count != 1 else ''}"
 
 
 def _task_item(grades: Grades, difficulty: Difficulty) -> str:
@@ -129,7 +126,7 @@ def page(grades: Grades) -> str:
         topic = tasks[0].column.topic
         which = f"The hardest task was in “{topic}”" if len(tasks) > 1 else topic
         title = f"{which}: {tasks[0].counts[UNAIDED]} of {tasks[0].graded} solved it unaided"
-    facts = f"{_plural(len(grades.learners), 'learner')} · {_plural(len(grades.columns), 'task')}"
+    facts = f"{plural(len(grades.learners), 'learner')} · {plural(len(grades.columns), 'task')}"
     legend = "".join(f'<li><i class="{style}"></i>{group}</li>' for group, style in STYLES.items())
     allowed = f"{grades.limits.seconds:g} s and {grades.limits.memory / 2**20:.0f} MiB"
     body = [

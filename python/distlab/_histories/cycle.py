@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from distlab._base import style
 from distlab._base.aliases import Axes
+from distlab._base.checks import truncate
 from distlab._histories.isolation_names import name_of, steps_text
 from distlab._histories.page import COLOURS, RED
 from distlab._markup.markup import escape
@@ -48,7 +49,7 @@ def picture_rows(anomaly: Anomaly) -> list[Row]:
                 rows.append(Row(f"{count - MAX_ROWS + 1} more transactions", "#FFFFFF", " ", False))
             continue
         text = f"{name_of(history, op.index)}{OUTCOME_SUFFIXES[op.outcome]}:  {steps_text(op)}"
-        text = text if len(text) <= MAX_CHARACTERS else text[: MAX_CHARACTERS - 1] + "…"
+        text = truncate(text, MAX_CHARACTERS)
         arrow, missed = "", False
         if anomaly.cycle:
             edge = anomaly.cycle[k]

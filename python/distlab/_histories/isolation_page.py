@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from distlab._base.checks import plural
 from distlab._histories.cycle import OUTCOME_SUFFIXES, cycle_svg
 from distlab._histories.elle_levels import BOUNDED
 from distlab._histories.isolation_names import anomaly_number, levels, name_of, steps_text, without_steps
@@ -20,15 +21,11 @@ MAX_TRANSACTIONS_SHOWN = 30  # for one example of an anomaly
 ANSWERS = {True: "kept", False: "broken", None: "unknown"}
 
 
-def _count_text(number: int, word: str) -> str:
-    return f"{number} {word}{'s' if number != 1 else ''}"
-
-
 def _headline(verdict: IsolationVerdict) -> str:
     details = verdict.details
-    text = f"{verdict.words}: {_count_text(len(verdict.history), 'transaction')}"
+    text = f"{verdict.words}: {plural(len(verdict.history), 'transaction')}"
     if "reason" not in details:
-        text += f" on {_count_text(details['keys'], 'key')}"
+        text += f" on {plural(details['keys'], 'key')}"
         others = [f"{details[name]} {name}" for name in ("aborted", "unknown") if details[name]]
         text += f", {' and '.join(others)}" if others else ""
     return f"{text} ({'every order tried, ' if verdict.exhaustive else ''}{verdict.seconds:.3g} s)."
@@ -122,7 +119,7 @@ def _summary(verdict: IsolationVerdict) -> list[str]:
         lines.append("What PostgreSQL calls repeatable read is snapshot_isolation, which this history keeps.")
     if unfinished := int(without_steps(verdict.history).sum()):
         lines.append(
-            f"{_count_text(unfinished, 'transaction')} began without steps and never ended. "
+            f"{plural(unfinished, 'transaction')} began without steps and never ended. "
             "Later reads of values that nobody else wrote were not checked."
         )
     if "unwritten-value" in verdict.anomalies:

@@ -63,13 +63,12 @@ class Reading(NamedTuple):
 
 
 def core_of(
-    source: object, form: str | None, independent: bool | None, order: str, name: str = ""
+    source: object, form: str | None, independent: bool | None, order: str
 ) -> tuple[object, str, Reading]:
     """Parse a path, text, bytes or open file; return the core's history, the file name and a `Reading`."""
     pairs = 2 if independent is None else int(boolean("independent", independent))
     order = one_of("order", order, ORDERS)
-    text, file_name = text_of(source)
-    name = name or file_name
+    text, name = text_of(source)
     text = _without_comments(text)
     data = text.encode("utf-8", "surrogatepass")
     form = form or _core.history_notation(data)

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any
 import numpy as np
 
 from distlab import _core
+from distlab._base.checks import plural
 from distlab._histories.operation import describe, time_text
 from distlab._histories.page import PAGE_CSS, timeline_svg
 from distlab._histories.why import when
@@ -25,7 +26,7 @@ def verdict_lines(verdict: SessionVerdict) -> list[str]:
     """Return the verdict on each guarantee as lines of text."""
     history, details = verdict.history, verdict.details
     parts = ((len(history), "operation"), (details["sessions"], "session"), (details["keys"], "key"))
-    size = "{} of {} on {}".format(*(_count_text(count, word) for count, word in parts))
+    size = "{} of {} on {}".format(*(plural(count, word) for count, word in parts))
     lines = [f"{_headline(verdict)}.", f"Checked: {size} ({verdict.seconds:.3g} s)."]
     width = max(len(guarantee.name) for guarantee in verdict)
     for guarantee, text in _violation_texts(verdict):
@@ -33,10 +34,6 @@ def verdict_lines(verdict: SessionVerdict) -> list[str]:
         if text:
             lines.append(f"{'':<{width}}  {text}")
     return lines + _remarks(verdict)
-
-
-def _count_text(number: int, word: str) -> str:
-    return f"{number} {word}{'s' if number != 1 else ''}"
 
 
 def _headline(verdict: SessionVerdict) -> str:
@@ -63,7 +60,7 @@ def _status_text(guarantee: Guarantee) -> str:
     if guarantee.valid is None:
         return "not checked (no operation concerned)"
     if guarantee.valid:
-        return f"kept ({_count_text(guarantee.judged, 'operation')} concerned)"
+        return f"kept ({plural(guarantee.judged, 'operation')} concerned)"
     return f"BROKEN by {guarantee.violations} of {guarantee.judged} operations concerned"
 
 
@@ -73,7 +70,7 @@ def _remarks(verdict: SessionVerdict) -> list[str]:
     history, options = verdict.history, verdict.options
     stale = verdict.staleness[verdict.versions_behind > 0]
     if len(stale):
-        reads, times = _count_text(int(np.count_nonzero(verdict.versions_behind >= 0)), "read"), ""
+        reads, times = plural(int(np.count_nonzero(verdict.versions_behind >= 0)), "read"), ""
         if history.parts["timed"]:
             median, longest = (
                 time_text(round(seconds * 1e9)) for seconds in (np.median(stale), np.max(stale))
@@ -82,12 +79,11 @@ def _remarks(verdict: SessionVerdict) -> list[str]:
         lines.append(f"{len(stale)} of {reads} returned a value that had been replaced{times}.")
     if verdict.details["ambiguous"]:
         lines.append(
-            f"Left out: {_count_text(verdict.details['ambiguous'], 'read')} of values "
-            "that were written twice."
+            f"Left out: {plural(verdict.details['ambiguous'], 'read')} of values that were written twice."
         )
     if verdict.details["unwritten"]:
         lines.append(
-            f"{_count_text(verdict.details['unwritten'], 'read')} returned a value that nobody wrote. "
+            f"{plural(verdict.details['unwritten'], 'read')} returned a value that nobody wrote. "
             "If keys have a value at first, use initial=..."
         )
     if len(history) and len(history.processes) == len(history):

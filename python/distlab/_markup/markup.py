@@ -133,3 +133,8 @@ def document(title: str, css: str, body: str, *, responsive: bool = False) -> st
     """A whole page. A responsive one takes the width of a phone's screen instead of being scaled down."""
     head = f'<meta charset="utf-8">{VIEWPORT if responsive else ""}<title>{escape(title)}</title>{style(css)}'
     return f'<!doctype html><html lang="en"><head>{head}</head><body>{body}</body></html>'
+
+
+def fold(summary: str, body: str) -> str:
+    """A collapsible section, which opens without a kernel."""
+    return f"<details><summary>{summary}</summary><div>{body}</div></details>"

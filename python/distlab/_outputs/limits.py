@@ -16,7 +16,7 @@ from distlab._base import units
 from distlab._base.aliases import Array
 from distlab._base.checks import plural
 from distlab._base.intervals import EXTREMES, MISSES_AN_UPSET, RANDOM_FAULTS
-from distlab._base.word_lists import join_words
+from distlab._base.word_lists import join_at_most
 from distlab._outputs import failures, merged, omitted, warned
 
 if TYPE_CHECKING:
@@ -125,12 +125,6 @@ def why_no_limit(sweep: Sweep, name: str) -> Array:
     return sentences.astype(str).reshape(sweep.shape)
 
 
-def _join_names(names: Sequence[str]) -> str:
-    if len(names) > NAMED_MAX:
-        names = [*names[: NAMED_MAX - 1], f"{len(names) - NAMED_MAX + 1} more"]
-    return join_words(names)
-
-
 def extreme_entry(column: Column) -> dict[str, str]:
     """Return {"extreme": "largest" or "smallest"} for a maximum or minimum, else {}. Pages use this."""
     return {"extreme": EXTREME_WORDS[column.kind]} if column.kind in EXTREME_WORDS else {}
@@ -162,7 +156,7 @@ def theory_name(sweep: Sweep, column: Column) -> str:
 def extreme_sentence(columns: Sequence[Column], runs: int) -> str:
     """Return the remark that these columns are the largest, or smallest, values of all runs."""
     verb = "is" if len(columns) == 1 else "are each"
-    names = _join_names([column.name for column in columns])
+    names = join_at_most([column.name for column in columns], NAMED_MAX)
     return f"{names} {verb} {extreme_words(columns[0], runs)}; more runs can go further."
 
 
@@ -215,13 +209,13 @@ def _explain_open_intervals(sweep: Sweep, names: Sequence[str]) -> list[str]:
         texts_by_kind.setdefault(reason.kind, {}).setdefault(name, reason.text)
     overloaded = list(texts_by_kind.pop(OVERLOADED.kind, ()))
     lines = (
-        [f"Under overload, more runs give no valid limit for {_join_names(overloaded)}."]
+        [f"Under overload, more runs give no valid limit for {join_at_most(overloaded, NAMED_MAX)}."]
         if overloaded
         else []
     )
     start = "Elsewhere, if " if overloaded else "Where "
     for (first, text), *others in (texts.items() for texts in texts_by_kind.values()):
-        also = f" Likewise {_join_names([name for name, _ in others])}." if others else ""
+        also = f" Likewise {join_at_most([name for name, _ in others], NAMED_MAX)}." if others else ""
         where = start if sweep.points > 1 else ""
         lines.append(f"{where}{first} has no upper limit{',' if where else ':'} {text}.{also}")
     return lines
@@ -294,6 +288,7 @@ def _describe_few_values(run: Run, names: Sequence[str]) -> list[str]:
         if is_few:
             names_by_count.setdefault(count, []).append(column.name)
     return [
-        f"{_join_names(columns)} rest{'s' if len(columns) == 1 else ''} on only {plural(count, 'value')}"
+        f"{join_at_most(columns, NAMED_MAX)} rest{'s' if len(columns) == 1 else ''} "
+        f"on only {plural(count, 'value')}"
         for count, columns in names_by_count.items()
     ]

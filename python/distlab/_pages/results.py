@@ -37,6 +37,7 @@ from distlab._outputs.results import describe_reuse
 from distlab._pages import designs
 from distlab._pages.names import identifier, label, settings
 from distlab._pages.spark import curve
+from distlab._plots.plan import dim_field
 from distlab._traces.known import may_play
 
 if TYPE_CHECKING:
@@ -192,7 +193,7 @@ def run_html(run: Run) -> str:
 
 def _dim_line(sweep: Sweep, dim: str) -> str:
     values = list(sweep.coords[dim])
-    field = _field(sweep, dim)
+    field = dim_field(sweep, dim)
     shown = values if len(values) <= 6 else [*values[:3], "…", *values[-2:]]
     text = ", ".join(
         "…" if v == "…" and isinstance(v, str) else escape(units.value_text(v, field, unit=False), 50)
@@ -211,13 +212,6 @@ def _design_line(sweep: Sweep) -> str:
         parts.append(f"{markup.code(name)} {escape(', '.join(one.labels) or ' to '.join(ends), 60)}")
     parts += [f"{len(names) - RANGES_SHOWN} more"] if len(names) > RANGES_SHOWN else []
     return f"{varied.sample_text(sweep) or 'Design'}: {'; '.join(parts)}"
-
-
-def _field(sweep: Sweep, dim: str) -> Field:
-    try:
-        return sweep.field(dim)
-    except (KeyError, ValueError):
-        return Field(name=dim)
 
 
 def _heading(about: Field | Column, name: str) -> str:
@@ -298,13 +292,13 @@ def sweep_html(sweep: Sweep, picture: str = "") -> str:
         for i in range(min(points, count)):
             row: list[str] = [
                 markup.Number(
-                    escape(units.value_text(values[i], units.in_percent(_field(sweep, d)), unit=False), 40)
+                    escape(units.value_text(values[i], units.in_percent(dim_field(sweep, d)), unit=False), 40)
                 )
                 for d, values in inputs.items()
             ]
             row += [column[i] for column in marks.values()]  # a wide table scrolls its end out of sight
             rows.append(row + [markup.Number(escape(text[i], 60)) for text in texts])
-        head = [_heading(_field(sweep, d) | {"name": d}, d) for d in inputs]
+        head = [_heading(dim_field(sweep, d) | {"name": d}, d) for d in inputs]
         head += [markup.with_class(heading, "h") for heading in marks]
         head += [_heading(cells.fit_column(sweep, n, range(min(points, ROWS_SHOWN))), n) for n in names]
         more = points - min(points, count)

@@ -13,7 +13,7 @@ from collections.abc import Mapping
 
 from distlab._base.front_end import flag, person, shell, widgets  # noqa: F401 - lessons ask this module
 from distlab._base.picture_output import image_tag
-from distlab._markup.markup import escape, page_table, style
+from distlab._markup.markup import escape, fold, page_table, style  # noqa: F401 - as above
 from distlab._pages import twin
 
 CSS = style(
@@ -113,11 +113,6 @@ def paragraphs(text: str) -> str:
 def box(body: str, colour: str = "") -> str:
     """A coloured strip."""
     return f'<div class="dl-box{" dl-" + colour if colour else ""}">{body}</div>'
-
-
-def fold(summary: str, body: str) -> str:
-    """Something the reader opens; works without a kernel."""
-    return f"<details><summary>{summary}</summary><div>{body}</div></details>"
 
 
 def image(png: bytes, alt: str = "", width: float | None = None) -> str:

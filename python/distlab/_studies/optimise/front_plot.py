@@ -9,6 +9,7 @@ import numpy as np
 
 from distlab._base import labels, style
 from distlab._base.aliases import Array, Axes, Figure
+from distlab._base.checks import truncate
 from distlab._plots import scales
 from distlab._plots.scales import Scale
 
@@ -120,12 +121,8 @@ def _make_table_rows(front: Front) -> dict[str, list[str]]:
     most_varied = sorted(front.key, key=lambda name: -len(set(front.key[name])))[:ROWS_MAX]
     names = [name for name in front.key if name in most_varied]
     width = (CHARACTERS - min(NAME_MAX, max(map(len, names)))) // len(front.listed) - 1
-    rows = {name: [_truncate(text, width) for text in front.key[name]] for name in names}
+    rows = {name: [truncate(text, width) for text in front.key[name]] for name in names}
     return rows | ({f"and {len(front.key) - len(names)} more": []} if len(names) < len(front.key) else {})
-
-
-def _truncate(text: str, width: int) -> str:
-    return text if len(text) <= width else text[: width - 1] + "…"
 
 
 def _draw_table(
@@ -147,7 +144,7 @@ def _draw_table(
     ax.text(0, 0, "index", color=style.QUIET, **text_style)
     ax.hlines(0.5, 0, places[-1], color=style.QUIET, linewidth=0.6)
     for y, (name, texts) in enumerate(rows.items(), 1):
-        ax.text(0, y + 0.1, _truncate(name, NAME_MAX), color=style.INK, **text_style)
+        ax.text(0, y + 0.1, truncate(name, NAME_MAX), color=style.INK, **text_style)
         for k, text in enumerate(texts):
             same = k and text == texts[k - 1]
             ax.text(

@@ -11,6 +11,7 @@ import numpy as np
 
 from distlab._base import style
 from distlab._base.aliases import Array, Axes
+from distlab._base.checks import truncate
 from distlab._plots import bands, scales
 from distlab._plots.scales import Scale
 
@@ -92,17 +93,13 @@ def draw(ax: Axes | None, data: Search, title: str, note: str, *, slide: bool) -
     return style.finish(figure, figure.axes[-1], note, title, title, slide=slide)
 
 
-def _truncate(text: str, width: int) -> str:
-    return text if len(text) <= width else text[: width - 1] + "…"
-
-
 def _draw_tracks(ax: Axes, data: Search) -> None:
     """Draw a line for each setting. The lines span the figure, regardless of the panels' margins."""
     from matplotlib.transforms import blended_transform_factory
 
     tracks = data.tracks[:TRACKS_MAX]
     colour = style.INK if data.found else BAD
-    names = 0.0095 * max(len(_truncate(track.name, 26)) for track in tracks)
+    names = 0.0095 * max(len(truncate(track.name, 26)) for track in tracks)
     begin = names + 0.14
     end = 0.575 if any(track.effect for track in tracks) else 0.88
     small: dict[str, Any] = {"fontsize": 8, "color": style.QUIET, "va": "center"}
@@ -111,7 +108,7 @@ def _draw_tracks(ax: Axes, data: Search) -> None:
         ax.text(
             0.012,
             row,
-            scales.folded(_truncate(track.name, 44), 26),
+            scales.folded(truncate(track.name, 44), 26),
             va="center",
             fontsize=10,
             color=style.INK,
@@ -121,21 +118,21 @@ def _draw_tracks(ax: Axes, data: Search) -> None:
         else:
             ax.plot([begin, end], [row, row], color=style.GRID, linewidth=1, linestyle=style.LINES[2])
         ax.plot(ticks, [row] * len(ticks), "o", markersize=3, color=OTHER)
-        ax.text(begin - 0.018, row, _truncate(track.labels[0], 10), ha="right", **small)
-        ax.text(end + 0.018, row, _truncate(track.labels[2], 10), **small)
+        ax.text(begin - 0.018, row, truncate(track.labels[0], 10), ha="right", **small)
+        ax.text(end + 0.018, row, truncate(track.labels[2], 10), **small)
         ax.plot(step, row, **STEP)
         ax.plot(place, row, color=colour, **CHOSEN)
         ax.text(
             place,
             row - 0.2,
-            _truncate(track.labels[1], 24),
+            truncate(track.labels[1], 24),
             ha="center",
             fontsize=9.5,
             color=colour,
             weight="bold",
         )
         ink = style.QUIET if track.effect == FREE else BAD
-        ax.text(0.69, row, _truncate(track.effect, 36), va="center", fontsize=8.5, color=ink)
+        ax.text(0.69, row, truncate(track.effect, 36), va="center", fontsize=8.5, color=ink)
     ax.set(xlim=(0, 1), ylim=(len(tracks) - 0.5, -0.7))
     ax.set_axis_off()
     across = blended_transform_factory(ax.figure.transFigure, ax.transData)

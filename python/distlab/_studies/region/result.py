@@ -12,7 +12,7 @@ import numpy as np
 from distlab import _core
 from distlab._base import notices, units
 from distlab._base.aliases import Array, Axes
-from distlab._base.checks import unknown
+from distlab._base.checks import plural, unknown
 from distlab._diagnostics.studies import HasWarnings, format_warnings, keeps_warnings
 from distlab._markup.report import Report, Table, numeric, plain
 from distlab._outputs import shared_points, varied
@@ -205,7 +205,8 @@ class FailureRegion(HasWarnings):
             yield "Failing points by goal: " + ", ".join(f"{n} for {goal}" for goal, n in counts) + "."
         yield from self._cautions
         if self.refused:
-            yield f"Set apart, as every run ended with an error: {_points(self.refused)} ({self._error})."
+            points = plural(self.refused, "point")
+            yield f"Set apart, as every run ended with an error: {points} ({self._error})."
 
     def _rows(self) -> list[tuple[str, str, Share, Share]]:
         rows = [(str(k), box.text, box.density, box.coverage) for k, box in enumerate(self.boxes, 1)]
@@ -357,7 +358,3 @@ def _percent(share: float) -> str:
     near = min(share, 1 - share)
     places = min(6, -math.floor(math.log10(100 * near))) if 1e-9 < near < 0.01 else 0
     return f"{100 * share:.{places}f} %"
-
-
-def _points(count: int) -> str:
-    return f"{count} point{'s' if count != 1 else ''}"

@@ -9,6 +9,7 @@ import numpy as np
 
 from distlab._base import style, units, verbatim
 from distlab._base.aliases import Axes
+from distlab._base.checks import truncate
 from distlab._outputs import omitted
 from distlab._plots import scales
 from distlab._plots.painter import LOSSY, Painter
@@ -71,7 +72,7 @@ def plot_change(result: WhatIf, ax: Axes | None = None, *, slide: bool = False) 
 
 def _name(result: WhatIf, column: str | None, label: str) -> str:
     """A variant in a legend, with the share of its requests that the column leaves out."""
-    text = label if len(label) <= 44 else label[:43] + "…"
+    text = truncate(label, 44)
     if column and (share := failed.share(result, column, label)) >= LOSSY:
         text += f" ({omitted.phrase(result.sweep.model, column, share)}; times leave them out)"
     return text

@@ -14,6 +14,7 @@ from functools import partial
 from types import CellType, CodeType, FunctionType, SimpleNamespace
 from typing import NamedTuple
 
+from distlab._base import function_source
 from distlab._base.stand_in import beside_code, link_of
 
 
@@ -33,10 +34,7 @@ def rests_on_report(rule: object, what: str) -> None:
 
 def names_in(code: CodeType) -> Iterator[str]:
     """The global names and the attributes that a function uses."""
-    yield from code.co_names
-    for inner in code.co_consts:
-        if isinstance(inner, CodeType):
-            yield from names_in(inner)
+    return (name for inner in function_source.codes(code) for name in inner.co_names)
 
 
 def _attribute(name: str, owner: object, key: str) -> Place:
