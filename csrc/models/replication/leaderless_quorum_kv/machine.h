@@ -54,8 +54,12 @@ typedef struct leaderless_timestamp {
     uint32_t sequence;
 } leaderless_timestamp;
 
+typedef struct leaderless_writer {
+    DLAB_RING(leaderless_timestamp) by_number; /* of its values */
+} leaderless_writer;
+
 typedef struct leaderless_timestamps {
-    DLAB_RING(leaderless_timestamp) by_number; /* of one writer's values */
+    DLAB_RING(leaderless_writer) by_writer;
 } leaderless_timestamps;
 
 static inline leaderless_numbered_operation *leaderless_numbered(const step_context *step, uint32_t number)
@@ -125,5 +129,17 @@ bool dlab_leaderless_quorum_kv_defer_confirmation(const step_context *step, uint
 
 /* Show the copies and send the confirmations whose writes are durable. */
 void dlab_leaderless_quorum_kv_release_synced(const step_context *step);
+
+/* Mark the work of storing a cell, before it is stored. A write costs work even if it loses to a newer one.
+ * A duplicate costs none, and neither does a repair that brings nothing new. */
+static inline void leaderless_mark_write(const step_context *step, uint32_t key, const leaderless_cell *cell,
+                                         bool is_repair)
+{
+    if (!step->out->counts_work) return;
+    const leaderless_cell *own = leaderless_cell_of(step, key);
+    const bool is_overtaken = !is_repair && (own->time != cell->time || own->value != cell->value);
+    if (is_overtaken || dlab_leaderless_quorum_kv_cell_lacks(step->c, own, cell))
+        dlab_execute(step->out, 0, 1, false);
+}
 
 #endif
