@@ -97,14 +97,10 @@ static void take_recorded_rate(survey *s, char *row)
     if (ref.count < 2) return;
     const dlab_arrival *arrivals = (const dlab_arrival *)s->ready.pool.tables[ref.table].rows + ref.first;
     const double span = arrivals[ref.count - 1].time - arrivals[0].time;
-    if (!(span > 0) || dlab_field_set_number(rate, row, (ref.count - 1) / span, NULL)) return;
+    if (!(span > 0)) return;
+    /* A rate outside the range is stored too, so that the row is refused and does not run at the default. */
+    dlab_field_store(rate, row, (ref.count - 1) / span);
     if (call->derived != NULL && !dlab_field_is_default(rate, row)) call->derived[k] = true;
-}
-
-static bool has_chosen(const dlab_call *call, const char *name)
-{
-    const int k = dlab_layout_number(call->params, name);
-    return k >= 0 && call->chosen[k];
 }
 
 bool dlab_takes_recorded_arrivals(const dlab_layout *params)
@@ -142,9 +138,10 @@ static int visit_rows(const dlab_call *call, int32_t read_path, void (*visit)(su
 
 int dlab_dependent_defaults_settle(const dlab_call *call, int32_t read_path, dlab_error *err)
 {
-    const bool has_rate = has_chosen(call, "arrival_rate") || has_chosen(call, "offered_load");
-    if (has_chosen(call, "arrival_times") && !has_rate && dlab_takes_recorded_arrivals(call->params) &&
-        visit_rows(call, read_path, take_recorded_rate, err))
+    const bool has_rate =
+        dlab_call_has_chosen(call, "arrival_rate") || dlab_call_has_chosen(call, "offered_load");
+    if (dlab_call_has_chosen(call, "arrival_times") && !has_rate &&
+        dlab_takes_recorded_arrivals(call->params) && visit_rows(call, read_path, take_recorded_rate, err))
         return err->code;
     const dlab_adapter *adapter = dlab_model_adapter(call->model);
     if (adapter == NULL || adapter->dependent == NULL || adapter->set_dependent == NULL) return DLAB_OK;
