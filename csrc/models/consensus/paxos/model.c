@@ -17,8 +17,9 @@
 #include "engine/protocol/warmup.h"
 #include "engine/sim/store_fields.h"
 #include "models/consensus/paxos/component.h"
-#include "models/consensus/paxos/outputs.h"
 #include "models/consensus/paxos/log.h"
+#include "models/consensus/paxos/outputs.h"
+#include "models/consensus/paxos/pace.h"
 #include "models/consensus/paxos/parcels.h"
 #include "models/consensus/paxos/recipes.h"
 #include "models/consensus/paxos/run.h"
@@ -162,13 +163,6 @@ static bool has_long_snapshots(const dlab_paxos_group *group)
     return group->params.protocol == DLAB_PAXOS_MULTI && log_bytes > DLAB_BODY_MAX;
 }
 
-/* The number of rounds of heartbeats within one lease. An answer to an older round renews nothing. */
-static uint32_t rounds_in_lease(const dlab_paxos_params *config)
-{
-    enum { ROUNDS_MAX = 1 << 16 };
-    return (uint32_t)fmin(floor(config->lease / config->heartbeat_interval) + 1, ROUNDS_MAX);
-}
-
 static dlab_paxos_group group_of(const params *settings)
 {
     static const dlab_paxos_bug planted[] = {
@@ -191,7 +185,7 @@ static dlab_paxos_group group_of(const params *settings)
         .batches = settings->batch_while_busy,
         .thrifty = settings->thrifty,
         .polls = paxos_has_machines(settings) || settings->thrifty || paxos_has_costs(settings),
-        .rounds = rounds_in_lease(&settings->paxos)
+        .rounds = paxos_rounds_in_lease(&settings->paxos)
     };
     if (settings->paxos.protocol == DLAB_PAXOS_CAS && group.clients.clients > CAS_CLIENTS_MAX)
         group.clients.clients = CAS_CLIENTS_MAX; /* check() lets only None ask for more */
@@ -206,37 +200,6 @@ static dlab_paxos_group group_of(const params *settings)
 
 /* Ballots fail by chance, so a group is stuck only after many of them. */
 enum { BALLOTS_UNTIL_STUCK = 100 };
-
-/* Estimate the time of one ballot: a proposer waits for its timeout, a lease and its back-off, and then for
- * two round trips. */
-static double ballot_time(const params *settings, const dlab_pool *pool)
-{
-    const dlab_distribution *backoff = &settings->paxos.backoff;
-    const double lease = settings->paxos.protocol == DLAB_PAXOS_MULTI ? settings->paxos.lease : 0;
-    return settings->paxos.timeout * (1 + paxos_timeout_spread(settings) / 2) + lease +
-           4 * dlab_distribution_mean(&settings->trial.network.delay, pool) +
-           (dlab_takes_time(backoff) ? dlab_distribution_mean(backoff, pool) : 0);
-}
-
-/* Is progress expected? Single-decree proposers may duel indefinitely. The other protocols make progress if
- * timeouts exceed round trips and heartbeat intervals, and clients try another proposer before giving up. */
-static bool expects_progress(const params *settings, const dlab_pool *pool)
-{
-    const dlab_paxos_params protocol = paxos_protocol_of(settings);
-    return settings->paxos.protocol != DLAB_PAXOS_SINGLE && !paxos_heartbeats_are_late(&protocol) &&
-           paxos_costs_are_light(settings, pool) &&
-           settings->clients.retry_timeout < settings->clients.basic.op_timeout &&
-           2 * dlab_distribution_mean(&settings->trial.network.delay, pool) < settings->paxos.timeout;
-}
-
-/* The interval of the series. The default for a single decree must resolve a decision, which takes a few
- * round trips, and still cover a duel that lasts for all of `duration`. */
-static double interval_of(const params *settings, const dlab_pool *pool)
-{
-    if (settings->interval > 0 || settings->paxos.protocol != DLAB_PAXOS_SINGLE) return settings->interval;
-    return fmax(dlab_distribution_mean(&settings->trial.network.delay, pool) / 2,
-                settings->trial.duration / 1e5);
-}
 
 /* The core's config in a single-decree run: the group, followed by the driver that counts its timeouts. */
 typedef struct core_config {
@@ -325,7 +288,8 @@ static __attribute__((noinline)) int open_run(run_state *state, const params *se
                       .servers = group->clients.servers,
                       .clients = single ? NULL : &group->clients,
                       .linearizable = single ? -1 : DLAB_PAXOS_BROKEN_LINEARIZABLE,
-                      .progress = expects_progress(settings, ctx->pool) ? DLAB_PAXOS_BROKEN_PROGRESS : -1,
+                      .progress =
+                          paxos_expects_progress(settings, ctx->pool) ? DLAB_PAXOS_BROKEN_PROGRESS : -1,
                       .metrics = &measured->trial,
                       .violations = &measured->invariants,
                       .arg = driver,
@@ -341,12 +305,12 @@ static __attribute__((noinline)) int open_run(run_state *state, const params *se
                       .leases = dlab_paxos_lease_roles(group),
                       .parks_timers = true,
                       .sparse_links = true,
-                      .patience = BALLOTS_UNTIL_STUCK * ballot_time(settings, ctx->pool),
+                      .patience = BALLOTS_UNTIL_STUCK * paxos_ballot_time(settings, ctx->pool),
                       .measured = dlab_paxos_driver_measured };
     if (ctx->port != NULL) dlab_paxos_component_attach(&state->component, &state->trial);
     if (has_long_snapshots(group))
         dlab_paxos_parcels_attach(&state->parcels, &state->core, &state->trial.world);
-    state->series = dlab_paxos_series(interval_of(settings, ctx->pool));
+    state->series = dlab_paxos_series(paxos_interval_of(settings, ctx->pool));
     return DLAB_OK;
 }
 
@@ -445,17 +409,6 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *warn
 
 /* Estimate the steps of a run. Each proposer has at least one ballot, in which each acceptor is asked
  * twice. */
-static double steps(const void *params_, const dlab_pool *pool)
-{
-    const params *settings = params_;
-    const double acceptors = (double)paxos_protocol_of(settings).acceptors;
-    (void)pool;
-    return settings->paxos.protocol == DLAB_PAXOS_SINGLE
-               ? (double)settings->paxos.proposers * acceptors * 4
-               : (settings->trial.duration + settings->trial.heal_time) *
-                     dlab_client_load(&settings->clients.basic) * (2 * acceptors + 3);
-}
-
 static const char *const theory_columns[] = { "rounds", "livelock", "latency_mean", NULL };
 
 static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab_error *err)
@@ -477,7 +430,7 @@ static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab
 static bool timers_suffice(const void *params_, const dlab_pool *pool)
 {
     const params *settings = params_;
-    return expects_progress(settings, pool);
+    return paxos_expects_progress(settings, pool);
 }
 
 static bool margin_covers_drift(const void *params_, const dlab_pool *pool)
@@ -544,7 +497,7 @@ const dlab_model dlab_consensus_paxos = {
     .theory_columns = theory_columns,
     .check = check,
     .warn_all = warn,
-    .steps = steps,
+    .steps = paxos_steps,
     .target = target,
     .small = "clients=1 keys=1 acceptors=3 operations=2 timeouts=0 batch_while_busy=false protocol=single "
              "nodes=none processing=none fsync=none ordering=none read_fraction=0.5 op_timeout=2",

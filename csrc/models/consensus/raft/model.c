@@ -30,23 +30,12 @@
 #include "engine/sim/sites.h"
 #include "engine/sim/store_fields.h"
 #include "models/consensus/raft/conditions.h"
+#include "models/consensus/raft/settings.h"
 
 DLAB_DEFINE_BUGS(DLAB_RAFT_BUGS);
 DLAB_DEFINE_VIOLATION_FIELDS(DLAB_RAFT_INVARIANTS);
 
-typedef struct params {
-    int64_t nodes, outsiders;
-    dlab_retrying_clients clients;
-    dlab_raft_params raft;
-    dlab_costs costs;
-    dlab_disks disks;
-    dlab_raft_driver_params driver;
-    dlab_trial_params trial;
-    int32_t bug, endpoint;
-    dlab_distribution client_delay;
-    bool ignore_stale_votes, cold_start;
-    dlab_driver client_driver;
-} params;
+typedef raft_settings params;
 
 typedef struct metrics {
     dlab_trial_metrics trial;
@@ -169,38 +158,6 @@ static dlab_raft raft_of(const params *p, const dlab_ctx *ctx)
 /* Elections fail by chance, so a cluster is stuck only after many of them. */
 enum { ELECTION_ROUNDS = 100 };
 
-static double mean_of(const dlab_distribution *d, const dlab_pool *pool)
-{
-    return dlab_takes_time(d) ? dlab_distribution_mean(d, pool) : 0;
-}
-
-/* The mean time from a candidate's timeout until it receives a vote. Candidate and voter both write to
- * disk. */
-static double vote_time(const params *p, const dlab_pool *pool)
-{
-    return 2 * (mean_of(&p->trial.network.delay, pool) + mean_of(&p->disks.fsync, pool) +
-                mean_of(&p->costs.processing, pool));
-}
-
-static double election_round(const params *p, const dlab_pool *pool)
-{
-    return p->raft.election_timeout + dlab_raft_election_spread(&p->raft) + vote_time(p, pool);
-}
-
-/* Progress may need a follower that is a snapshot behind, and each chunk of that takes a round trip. */
-static double transfer_time(const params *p, const dlab_raft *raft, const dlab_pool *pool)
-{
-    return 2 * vote_time(p, pool) * raft->machine_bytes / (double)p->raft.chunk_bytes;
-}
-
-/* Raft makes progress if "broadcastTime << electionTimeout" (section 5.6), and with random timeouts (5.2). */
-static bool timers_allow_progress(const params *p, const dlab_pool *pool)
-{
-    const dlab_raft_params *r = &p->raft;
-    return dlab_raft_election_spread(r) > 0 &&
-           fmax(vote_time(p, pool), r->heartbeat_interval) < r->election_timeout;
-}
-
 static bool disks_may_rot(const params *p, const dlab_pool *pool)
 {
     return p->disks.misdirect > 0 || p->disks.crash_corrupt > 0 ||
@@ -229,7 +186,7 @@ static __attribute__((noinline)) int open_run(run_state *state, const params *p,
     const bool local = p->raft.read_mode == DLAB_RAFT_READ_LOCAL_MODE;
     /* Disks that are full or damaged stay so. */
     const bool live =
-        timers_allow_progress(p, ctx->pool) && isinf(p->disks.disk_capacity) && !raft->disks_may_rot;
+        raft_timers_allow_progress(p, ctx->pool) && isinf(p->disks.disk_capacity) && !raft->disks_may_rot;
     state->component = (dlab_raft_component){ .cluster = raft,
                                               .core = &state->core,
                                               .driver = { .p = &p->driver,
@@ -262,8 +219,8 @@ static __attribute__((noinline)) int open_run(run_state *state, const params *p,
                                  .done = dlab_raft_driver_done,
                                  .parks_timers = true,
                                  .sparse_links = true,
-                                 .patience = ELECTION_ROUNDS * election_round(p, ctx->pool) +
-                                             transfer_time(p, raft, ctx->pool),
+                                 .patience = ELECTION_ROUNDS * raft_election_round(p, ctx->pool) +
+                                             raft_transfer_time(p, raft, ctx->pool),
                                  .measured = dlab_raft_driver_measured };
     driver->monitor.watch = &state->trial.watch;
     if (p->raft.read_mode == DLAB_RAFT_READ_LEASE_MODE) state->trial.leases.peers = (uint32_t)p->nodes;
@@ -344,11 +301,11 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
         dlab_warn_about(to, DLAB_WARNING_SETTING, "election_spread",
                         "election_spread = 0: votes can be split for good, so a cluster that is stuck counts "
                         "as no violation");
-    if (p->trial.heal_time > 0 && vote_time(p, pool) >= timeout)
+    if (p->trial.heal_time > 0 && raft_vote_time(p, pool) >= timeout)
         dlab_warn_about(to, DLAB_WARNING_SETTING, "election_timeout",
                         "election_timeout = %g s is not above the %g s that a vote takes with this delay and "
                         "fsync: a cluster that is stuck counts as no violation",
-                        timeout, vote_time(p, pool));
+                        timeout, raft_vote_time(p, pool));
     if (p->trial.heal_time > 0 && isfinite(p->disks.disk_capacity))
         dlab_warn_about(to, DLAB_WARNING_SETTING, "disk_capacity",
                         "disk_capacity = %g bytes: disks that fill stay full in heal_time, so a cluster that "
@@ -416,7 +373,7 @@ static void set_dependent(void *params_, const dlab_pool *pool, dlab_terms terms
     terms.round_trip =
         dlab_network_longest_round_trip(&p->trial.network, (uint32_t)(p->nodes + p->outsiders), pool);
     dlab_raft_set_dependent(&p->raft, &terms, &surroundings);
-    terms.round_trip = fmax(terms.round_trip, 2 * mean_of(&p->client_delay, pool));
+    terms.round_trip = fmax(terms.round_trip, 2 * raft_mean_of(&p->client_delay, pool));
     dlab_fit_retry_timeout(&terms, &p->clients.retry_timeout);
     p->clients.basic.read_fraction *= 1 - p->clients.cas_fraction;
 }
@@ -454,7 +411,7 @@ static const dlab_adapter adapter = {
 
 static bool timers_suffice(const void *params_, const dlab_pool *pool)
 {
-    return timers_allow_progress(params_, pool);
+    return raft_timers_allow_progress(params_, pool);
 }
 
 static bool margin_covers_drift(const void *params_, const dlab_pool *pool)

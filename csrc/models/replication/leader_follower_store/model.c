@@ -115,33 +115,11 @@ static const dlab_field metric_fields[] = {
 
 /* --- A run */
 
-static dlab_trial_params trial_params_of(const params *p)
-{
-    return (dlab_trial_params){ .network = { .delay = p->delay,
-                                             .loss = p->loss,
-                                             .bandwidth = p->bandwidth,
-                                             .duplicate = p->network.duplicate,
-                                             .reorder = p->network.reorder,
-                                             .corrupt = p->network.corrupt,
-                                             .link_queue = p->network.link_queue,
-                                             .checksum = true,
-                                             .ordering = p->network.ordering,
-                                             .links = p->network.links },
-                                .clocks = p->clocks,
-                                .rates = p->rates,
-                                .faults = p->faults,
-                                .duration = p->duration,
-                                .warmup = p->warmup,
-                                .heal_time = p->heal_time,
-                                .stop_on_violation = true,
-                                .check_history = p->check_history };
-}
-
 /* Set the replication window for the peak write rate. If node_bandwidth is finite, the window also covers the
  * two fsyncs for which a confirmation may wait. */
 static void set_window(dlab_leader_follower_store *store, const params *p, const dlab_pool *pool)
 {
-    dlab_network network = trial_params_of(p).network;
+    dlab_network network = leader_follower_trial_params_of(p).network;
     const double disk_time = isfinite(p->costs.node_bandwidth) ? dlab_distribution_mean(&p->fsync, pool) : 0;
     network.bandwidth = fmin(network.bandwidth, p->costs.node_bandwidth);
     const double peak_rate = p->driver.write_rate * dlab_load_growth_of(p->faults, pool, p->duration).peak;
@@ -258,7 +236,7 @@ static dlab_disks disks_of(const params *p)
 static __attribute__((noinline)) int open_trial(run_state *run, metrics *measured, dlab_ctx *ctx)
 {
     const params *p = &run->placed;
-    run->trial_params = trial_params_of(p);
+    run->trial_params = leader_follower_trial_params_of(p);
     dlab_leader_follower_store *c = &run->store;
     *c = store_of(p, ctx->port, ctx->pool);
     uint16_t *beside = dlab_alloc(ctx, c->applications, sizeof *beside);
@@ -329,7 +307,7 @@ static __attribute__((noinline)) int place_applications(params *placed, const pa
 {
     *placed = *given;
     if (placed->own_connections) placed->client_delay = placed->delay;
-    const dlab_network network = trial_params_of(placed).network;
+    const dlab_network network = leader_follower_trial_params_of(placed).network;
     return dlab_leader_follower_store_fill_groups(&placed->driver.applications, &network, servers_of(placed),
                                                   ctx);
 }
@@ -355,7 +333,7 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
     const params *p = params_;
     const uint32_t servers = servers_of(p);
-    const dlab_network network = trial_params_of(p).network;
+    const dlab_network network = leader_follower_trial_params_of(p).network;
     if (dlab_leader_follower_store_driver_check(&p->driver, &p->store, p->duration + p->heal_time, pool, err))
         return err->code;
     if (p->rates.partition_rate > 0 && servers < 2)
@@ -419,7 +397,7 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
     const params *p = params_;
     const dlab_leader_follower_store_params *store = &p->store;
-    const dlab_trial_params trial_params = trial_params_of(p);
+    const dlab_trial_params trial_params = leader_follower_trial_params_of(p);
     const bool is_immediate = !dlab_leader_follower_store_inputs_wait(&p->costs) && p->retry_timeout == 0;
     const bool plain = is_immediate && store->apply_workers == 1 && store->read_time.kind < 0 &&
                        store->slow_follower == 1 && store->long_txn == 0 && store->replay_lock == 0 &&

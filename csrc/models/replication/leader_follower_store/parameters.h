@@ -26,6 +26,28 @@ typedef struct leader_follower_params {
     bool batch_while_busy, own_connections;
 } leader_follower_params;
 
+static inline dlab_trial_params leader_follower_trial_params_of(const leader_follower_params *p)
+{
+    return (dlab_trial_params){ .network = { .delay = p->delay,
+                                             .loss = p->loss,
+                                             .bandwidth = p->bandwidth,
+                                             .duplicate = p->network.duplicate,
+                                             .reorder = p->network.reorder,
+                                             .corrupt = p->network.corrupt,
+                                             .link_queue = p->network.link_queue,
+                                             .checksum = true,
+                                             .ordering = p->network.ordering,
+                                             .links = p->network.links },
+                                .clocks = p->clocks,
+                                .rates = p->rates,
+                                .faults = p->faults,
+                                .duration = p->duration,
+                                .warmup = p->warmup,
+                                .heal_time = p->heal_time,
+                                .stop_on_violation = true,
+                                .check_history = p->check_history };
+}
+
 extern const dlab_adapter dlab_leader_follower_store_adapter;
 extern const dlab_guarantee dlab_leader_follower_store_guarantees[];
 
