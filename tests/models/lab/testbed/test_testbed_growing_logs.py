@@ -4,7 +4,12 @@ import pytest
 
 import distlab as dl
 
-LOAD = {"clients": 2, "read_fraction": 0, "duration": 2, "faults": "kind=crash, node=1, at=1.5, duration=0.1"}
+LOAD = {
+    "clients": 2,
+    "read_fraction": 0.2,
+    "duration": 2,
+    "faults": "kind=crash, node=1, at=1.5, duration=0.1",
+}
 
 
 @pytest.mark.filterwarnings("ignore::distlab.DistlabWarning")
