@@ -30,7 +30,8 @@ int dlab_component_emit_metrics(dlab_ctx *ctx, int table, const dlab_component_r
         for (size_t k = 0; k <= run->further_results; k++) {
             const dlab_setup_result *result = &run->result[k];
             const dlab_ratio value = dlab_metric_as_ratio(field, result->metrics);
-            dlab_ratio_add(&row.value, value.num, value.den);
+            row.value.num += value.num;
+            row.value.den += value.den;
             const void *at = (const char *)result->metrics + field->offset;
             if (field->type == DLAB_HISTOGRAM) dlab_histogram_merge(&row.values, at, result->buckets);
         }

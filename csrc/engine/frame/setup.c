@@ -261,12 +261,30 @@ static bool notes_trends(const dlab_ctx *inner)
     return trends != NULL && (inner->port != NULL || trends->of_setups);
 }
 
+/* The histogram to which the run's histogram i adds (see dlab_port), or NULL. */
+static dlab_histogram *joint_histogram(const dlab_setup *s, const dlab_ctx *inner, int i)
+{
+    if (inner->port == NULL || inner->port->joint_metrics == NULL) return NULL;
+    return (void *)((char *)inner->port->joint_metrics + s->metrics.fields[i].offset);
+}
+
+static int open_histograms(dlab_setup *s, dlab_ctx *inner)
+{
+    for (int i = 0; i < s->metrics.count && inner->err.code == DLAB_OK; i++) {
+        dlab_histogram *h = histogram(s, i);
+        if (h == NULL) continue;
+        const dlab_histogram *joint = joint_histogram(s, inner, i);
+        if (joint == NULL || joint->cells.counts == NULL)
+            (void)dlab_histogram_open(h, &inner->arena, &inner->err);
+        else *h = (dlab_histogram){ .min = INT64_MAX, .max = INT64_MIN, .cells = joint->cells };
+    }
+    return inner->err.code;
+}
+
 static int measure(dlab_setup *s, dlab_ctx *inner, dlab_ctx *outer)
 {
     memset(s->measured, 0, s->model->metrics_size);
-    for (int i = 0; i < s->metrics.count; i++)
-        if (histogram(s, i) != NULL && dlab_histogram_open(histogram(s, i), &inner->arena, &inner->err))
-            return inner->err.code;
+    if (open_histograms(s, inner)) return inner->err.code;
     const int code = dlab_run_with_load(s->model, s->ready.row, s->measured, inner);
     if (code != DLAB_OK) (void)dlab_fail(&inner->err, code, "failed without a reason");
     s->drew |= dlab_policies_drew(inner);
@@ -277,6 +295,14 @@ static int measure(dlab_setup *s, dlab_ctx *inner, dlab_ctx *outer)
     for (int i = 0; i < s->metrics.count && inner->err.code == DLAB_OK; i++) {
         dlab_histogram *h = histogram(s, i);
         if (h == NULL || h->cells.counts == NULL) continue;
+        dlab_histogram *joint = joint_histogram(s, inner, i);
+        if (joint != NULL && joint->cells.counts == h->cells.counts) {
+            /* The buckets are there already. Without any, a merge adds only the count and the sums. */
+            h->cells.at = 0;
+            dlab_histogram_merge(joint, h, joint->cells.counts);
+            *h = (dlab_histogram){ .min = INT64_MAX, .max = INT64_MIN };
+            continue;
+        }
         if (notes_trends(inner)) dlab_trends_note(inner, &s->metrics.fields[i], h);
         dlab_histogram recorded = *h;
         if (dlab_histogram_pack(h, &s->buckets, &s->run_memory, &inner->err)) break;

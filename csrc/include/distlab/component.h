@@ -224,6 +224,9 @@ typedef struct dlab_port {
     bool ignores_metrics;         /* the host reads no metric of the component but its violations */
     bool reads_replicas;          /* the host will call the server's `replica` */
     struct dlab_tenancy *tenancy; /* the host's machines, on which a world runs; NULL: it opens its own */
+    /* The metrics of another run of this model, which has begun before and ends later. This run then adds to
+     * the histograms there, and its own stay empty. NULL: it keeps its own. */
+    void *joint_metrics;
 } dlab_port;
 
 /* The graph's side; a component uses the functions below. */

@@ -658,10 +658,17 @@ enum {
     DLAB_LAB_TESTBED_READ_PATH_LEADER = 4, DLAB_LAB_TESTBED_READ_PATH_QUORUM = 5,
     DLAB_LAB_TESTBED_READ_PATH_ONE_REPLICA = 6, DLAB_LAB_TESTBED_READ_PATH_CONFIRMED_REPLICA = 7,
 };
+enum {
+    DLAB_LAB_TESTBED_LEADERS_SPREAD = 0, DLAB_LAB_TESTBED_LEADERS_PACKED = 1,
+};
+enum {
+    DLAB_LAB_TESTBED_FSYNC_SHARING_ONE_LOG = 0, DLAB_LAB_TESTBED_FSYNC_SHARING_IN_TURN = 1,
+    DLAB_LAB_TESTBED_FSYNC_SHARING_SIDE_BY_SIDE = 2,
+};
 typedef struct dlab_lab_testbed_params {
     /* Store under test, with its own parameters. `model.NAME` sets one of them. */
     dlab_model_ref model;
-    /* [1 .. 64] Number of machines. Each has all roles, and machine 0 leads first. */
+    /* [1 .. 64] Number of machines. Each has all roles. Without shards, machine 0 leads first. */
     int64_t nodes;
     /* [s, 0 .. 1e+06] Time a machine takes to process a message, a timer or a completed write to disk.
      * None: no time. */
@@ -741,8 +748,29 @@ typedef struct dlab_lab_testbed_params {
      * answers unchecked (one replica), or after asking the leader (confirmed replica). quorum: several
      * replicas answer. None: each design reads in its own way. */
     int32_t read_path;
+    /* [1 .. 1000, 0: off] Number of groups that run the design on shared machines. Key k belongs to shard
+     * k mod shards. None: one group on all machines. */
+    int64_t shards;
+    /* [1 .. 64, 0: off] Number of machines that store each shard. None: three, or all if there are fewer. */
+    int64_t group_size;
+    /* Where the groups' leaders begin. spread: evenly over the machines; packed: on the machine with the
+     * lowest number in each group. They do not return after a failover. */
+    int32_t leaders;
+    /* How the replicas on a machine use its disk. one log: an fsync commits the writes of all. Otherwise
+     * each syncs its own file, and the disk does these fsyncs in turn or side by side. */
+    int32_t fsync_sharing;
+    /* [s, 0 .. 1e+06] Time a worker needs for a read, on each server that executes it. None: as `service`. */
+    dlab_distribution read_work;
+    /* [s, 0 .. 1e+06] Time a worker needs for a write, on each replica that applies it. None: as
+     * `service`. */
+    dlab_distribution write_work;
+    /* [s, 0 .. 1e+06] Time a worker needs for a read or a write, unless read_work or write_work is set.
+     * None: no time. */
+    dlab_distribution service;
+    /* [1 .. 1024] Number of operations that a machine works on at once. All its groups share one queue. */
+    int64_t workers;
 } dlab_lab_testbed_params;
-_Static_assert(sizeof(dlab_lab_testbed_params) == 416, "dlab_lab_testbed_params");
+_Static_assert(sizeof(dlab_lab_testbed_params) == 616, "dlab_lab_testbed_params");
 typedef struct dlab_lab_testbed_metrics {
     /* [1/s, 0 .. inf] Successful replies per second. */
     double throughput;
@@ -774,7 +802,8 @@ typedef struct dlab_lab_testbed_metrics {
     dlab_histogram read_latency;
     /* [s, 0 .. inf] Latency of writes. */
     dlab_histogram write_latency;
-    /* [s, 0 .. inf] Time in which writes stalled or failed, and none was acknowledged. NaN without writes. */
+    /* [s, 0 .. inf] Time in which the writes of a shard stalled or failed, and none was acknowledged, as a
+     * mean over the requests. NaN without writes. */
     double unavailability;
     /* [0 .. 9e+15] Messages that servers and clients sent, including lost ones and those of the warm-up. */
     int64_t messages;
@@ -858,7 +887,8 @@ typedef struct dlab_lab_testbed_sites_row {
     dlab_histogram read_latency;
     /* [s, 0 .. inf] Latency of writes. */
     dlab_histogram write_latency;
-    /* [s, 0 .. inf] Time in which writes stalled or failed, and none was acknowledged. NaN without writes. */
+    /* [s, 0 .. inf] Time in which the writes of a shard stalled or failed, and none was acknowledged, as a
+     * mean over the requests. NaN without writes. */
     double unavailability;
     /* [0 .. inf] Number of acknowledged writes that the store has dropped, as in a failover. NaN for a
      * class of nodes, which does not report what it drops. */
@@ -881,8 +911,14 @@ typedef struct dlab_lab_testbed_machines_row {
     double replay;
     /* [0 .. 1] Share of fsync_bytes / fsync that it writes. Below 1, a busy disk can take more writes. */
     double disk_bandwidth;
+    /* [0 .. 1] Share of time in which its workers execute reads and writes. */
+    double workers;
+    /* [0 .. 1000] Number of groups that have a replica on it. */
+    double replicas;
+    /* [0 .. 1000] Number of groups that it leads at the end; NaN without leaders. */
+    double leads;
 } dlab_lab_testbed_machines_row;
-_Static_assert(sizeof(dlab_lab_testbed_machines_row) == 48, "dlab_lab_testbed_machines_row");
+_Static_assert(sizeof(dlab_lab_testbed_machines_row) == 72, "dlab_lab_testbed_machines_row");
 typedef struct dlab_lab_testbed_history_row {
     /* [s, 0 .. inf] Time of the event. */
     double time;
@@ -902,7 +938,7 @@ typedef struct dlab_lab_testbed_history_row {
 } dlab_lab_testbed_history_row;
 _Static_assert(sizeof(dlab_lab_testbed_history_row) == 48, "dlab_lab_testbed_history_row");
 typedef struct dlab_lab_testbed_components_row {
-    /* [0 .. 1] Always 0: the design is the only component. */
+    /* [0 .. 1000] Number of the shard; 0 for the merged metrics. */
     int64_t service;
     /* [0 .. 320] Number of a metric of its model. */
     int64_t metric;
@@ -915,7 +951,7 @@ typedef struct dlab_lab_testbed_components_row {
 } dlab_lab_testbed_components_row;
 _Static_assert(sizeof(dlab_lab_testbed_components_row) == 152, "dlab_lab_testbed_components_row");
 typedef struct dlab_lab_testbed_component_rows_row {
-    /* [0 .. 1] Always 0: the design is the only component. */
+    /* [0 .. 1000] Number of the shard; 0 for the merged metrics. */
     int64_t service;
     /* [0 .. 24] Number of an output table of its model. */
     int64_t table;
@@ -946,7 +982,7 @@ typedef struct dlab_lab_testbed_replicas_row {
     double time;
     /* [0 .. 64] Number of the machine. */
     int64_t node;
-    /* [0 .. 1] 1 if it runs and takes itself for the leader, otherwise 0. */
+    /* [0 .. 1000] Number of groups in which it runs and takes itself for the leader. */
     double leads;
     /* [0 .. inf] Rounds in which it has asked for votes so far. */
     double election_attempts;
@@ -966,6 +1002,29 @@ typedef struct dlab_lab_testbed_replicas_row {
     double snapshots_sent;
 } dlab_lab_testbed_replicas_row;
 _Static_assert(sizeof(dlab_lab_testbed_replicas_row) == 88, "dlab_lab_testbed_replicas_row");
+typedef struct dlab_lab_testbed_shards_row {
+    /* [0 .. 1000] Number of the shard. */
+    int64_t shard;
+    /* Machines of its group, such as 2|3|0. The first leads first. */
+    dlab_name machines;
+    /* Machine that leads it at the end. */
+    int32_t leader;
+    /* [1/s, 0 .. inf] Requests that arrive per second. */
+    dlab_ratio offered;
+    /* [1/s, 0 .. inf] Successful replies per second. */
+    dlab_ratio throughput;
+    /* [0 .. 1] Share of the arriving requests that succeed within the timeout. */
+    dlab_ratio success_ratio;
+    /* [s, 0 .. inf] Time from the arrival of a request to its successful reply. */
+    dlab_histogram latency;
+    /* [s, 0 .. inf] Time in which the writes of a shard stalled or failed, and none was acknowledged, as a
+     * mean over the requests. NaN without writes. */
+    double unavailability;
+    /* [0 .. inf] Number of acknowledged writes that the store has dropped, as in a failover. NaN for a
+     * class of nodes, which does not report what it drops. */
+    double lost;
+} dlab_lab_testbed_shards_row;
+_Static_assert(sizeof(dlab_lab_testbed_shards_row) == 224, "dlab_lab_testbed_shards_row");
 typedef struct dlab_lab_testbed_links_cell {
     /* [0 .. 16383, -1: off] Sending node; blank: any. */
     int64_t from;

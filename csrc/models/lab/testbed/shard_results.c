@@ -70,7 +70,7 @@ double dlab_testbed_mean_unavailability(testbed *bed, uint32_t site)
         const size_t first = shard > 0 ? ends[shard - 1] : 0;
         const double seconds = measure_outages(bed, bed->sorted_writes + first, ends[shard] - first);
         if (site == ALL_SITES) row->unavailability = seconds;
-        if (!isnan(seconds)) dlab_ratio_add(&mean, seconds * row->success_ratio.den, row->success_ratio.den);
+        if (!isnan(seconds)) dlab_ratio_add(&mean, seconds, row->success_ratio.den);
     }
     return mean.den > 0 ? mean.num / mean.den : NAN;
 }

@@ -285,7 +285,10 @@ static __attribute__((noinline)) int open_group(dlab_testbed_shards *shards, uin
     group->port.host = &host;
     group->port.demand = share.demand;
     group->port.tenancy = &shards->estate.tenants[shard];
-    if (shard > 0) group->port.scene = NULL;
+    if (shard > 0) {
+        group->port.scene = NULL;
+        group->port.joint_metrics = shards->design->fitted->measured;
+    }
     group->setup = shard == 0
                        ? shards->design->fitted
                        : dlab_testbed_fit_share(shards->design, &share, shards->ctx->pool, &shards->ctx->err);
