@@ -1,4 +1,5 @@
-"""The cost of a request on the test bed: against the store alone, under faults, and at ten times the rate."""
+"""The cost of a request on the test bed: against the store alone, under faults, at ten times the rate, and
+in shards."""
 
 import subprocess
 import sys
@@ -48,6 +49,7 @@ TROUBLES: dict[str, dict[str, object]] = {
     "overload": {"processing": "2ms"},
     "an outage": {"faults": "kind=crash, node=each, at=2s, lasts=5s"},
 }
+GROUP_SECONDS = {1: 1, 10: 1, 100: 1, 1000: 10}
 # Machines that are fast enough for ten times the rate.
 FAST = LOAD | {"processing": "5us", "duration": 5}
 
@@ -73,10 +75,15 @@ def print_memory(design: str, rate: float) -> None:
     print(peak_bytes() - before)
 
 
+def measure_in_new_process(call: str) -> float:
+    """The number that a function of this module prints."""
+    code = f"import testbed; testbed.{call}"
+    return float(subprocess.check_output([sys.executable, "-c", code], cwd=Path(__file__).parent))
+
+
 def measure_memory(design: str, rate: float) -> float:
     """Bytes of a run on fast machines."""
-    code = f"import testbed; testbed.print_memory({design!r}, {rate})"
-    return float(subprocess.check_output([sys.executable, "-c", code], cwd=Path(__file__).parent))
+    return measure_in_new_process(f"print_memory({design!r}, {rate})")
 
 
 def run_example() -> None:
@@ -98,6 +105,28 @@ def run_example() -> None:
         raise RuntimeError("a history of the example was not checked")
 
 
+def run_groups(shards: int) -> None:
+    """Raft in this many groups, under the default load."""
+    dl.run(BED, nodes=24, keys=10_000, shards=shards)
+
+
+def print_group_memory(shards: int) -> None:
+    """Print by how many bytes a run of groups raises the peak of this process, which must be a new one."""
+    dl.run(BED, duration=0.01, warmup=0)
+    before = peak_bytes()
+    run_groups(shards)
+    print(peak_bytes() - before)
+
+
+def measure_groups() -> None:
+    """Time and memory for each number of groups."""
+    for shards, goal in GROUP_SECONDS.items():
+        seconds = [timed(partial(run_groups, shards)) for _ in range(3)]
+        report(f"Raft with shards={shards}: time", seconds, f"<= {goal}", "s")
+        size = measure_in_new_process(f"print_group_memory({shards})")
+        report(f"Raft with shards={shards}: memory", [size * 1e-6], "<= 1074", "MB")
+
+
 def measure_design(name: str) -> None:
     """The ratios of one design."""
     design = DESIGNS[name]
@@ -116,8 +145,9 @@ def measure_design(name: str) -> None:
 
 
 def measure() -> None:
-    """Five lines for each design, and the time of the example."""
+    """Five lines for each design, two for each number of groups, and the time of the example."""
     with warnings.catch_warnings(action="ignore", category=dl.DistlabWarning):
         for name in DESIGNS:
             measure_design(name)
+        measure_groups()
         report("four designs at four rates, five times, on two cores", [timed(run_example)], "<= 15", "s")

@@ -11,6 +11,7 @@
 #include "engine/containers/rows.h"
 #include "engine/sim/faults_plan.h"
 #include "engine/sim/network_sites.h"
+#include "engine/sim/tenants.h"
 
 /* Pair k has the links 2k, from its lower node to its higher one, and 2k + 1, back. Pair 0 belongs to no
  * nodes: it ends the lists, and stands in for a pair that could not be allocated. */
@@ -47,7 +48,7 @@ struct dlab_link_pairs {
     size_t fault_count, fault_capacity;
 };
 
-enum { PAIRS_FIRST = 512 };
+enum { PAIRS_FIRST = 16 };
 
 #define IS_USED(slot) ((slot)->pair != 0)
 #define HAS_NODES(owner, slot, key) ((slot)->nodes == (key))
@@ -183,9 +184,13 @@ dlab_link *dlab_net_paired_link(struct dlab_link_pairs *table, uint32_t from, ui
 
 int dlab_net_open_links(dlab_net *net, bool sparse)
 {
-    enum { SPARSE_ABOVE = 256 };
+    /* A run can have a thousand networks on shared machines, so these save memory much earlier. */
+    enum { SPARSE_ABOVE = 256, SHARED_SPARSE_ABOVE = 8 };
     dlab_ctx *ctx = net->ctx;
-    const bool small = net->nodes <= (sparse ? (uint32_t)SPARSE_ABOVE : DLAB_LINK_TABLE_NODES_MAX);
+    const dlab_tenancy *tenancy = ctx->port != NULL ? ctx->port->tenancy : NULL;
+    const bool is_shared = tenancy != NULL && tenancy->estate->is_shared;
+    const uint32_t sparse_above = is_shared ? SHARED_SPARSE_ABOVE : SPARSE_ABOVE;
+    const bool small = net->nodes <= (sparse ? sparse_above : DLAB_LINK_TABLE_NODES_MAX);
     net->link_capacity = small ? (size_t)net->nodes * net->nodes : 2 * PAIRS_FIRST;
     net->links = dlab_alloc(ctx, net->link_capacity, sizeof *net->links);
     if (small || (net->pairs = dlab_alloc(ctx, 1, sizeof *net->pairs)) == NULL) return ctx->err.code;

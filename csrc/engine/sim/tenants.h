@@ -47,6 +47,9 @@ typedef struct dlab_estate {
     int64_t *wires_free_at;                     /* [from][to] */
     dlab_site_cuts *site_cuts;                  /* by machine */
     dlab_faults faults;
+    /* Tenants take their steps in turn, so they share one list. It is in the arena of the tenant that first
+     * needed its size, which outlives the later ones. */
+    dlab_outputs outputs;
 } dlab_estate;
 
 /* What it costs to execute operations. A distribution that is off costs nothing. */

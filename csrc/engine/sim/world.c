@@ -112,6 +112,26 @@ static int open_states(dlab_world *w)
     return DLAB_OK;
 }
 
+static int open_step_outputs(dlab_world *w)
+{
+    /* Each output can follow one for the workers, and so can the end of the list. */
+    const bool counts_work = dlab_world_has_workers(w);
+    const uint32_t count_max = counts_work ? 2 * w->core->outputs_max + 1 : w->core->outputs_max;
+    const dlab_tenancy *tenancy = w->ctx->swarm == NULL ? dlab_world_shared_tenancy(w) : NULL;
+    dlab_outputs *shared = tenancy != NULL ? &tenancy->estate->outputs : NULL;
+    if (shared != NULL && shared->count_max >= count_max && shared->bytes_max >= w->core->bytes_max) {
+        w->outputs = *shared;
+        return DLAB_OK;
+    }
+    if (dlab_world_open_outputs(w, &w->outputs, count_max, w->core->bytes_max)) return w->ctx->err.code;
+    w->outputs.counts_work = counts_work;
+    if (w->ctx->swarm != NULL) return dlab_swarm_lend_outputs(w);
+    /* A step fills only some members of an output. Held outputs are whole copies, and need no zeroing. */
+    memset(w->outputs.at, 0, count_max * sizeof *w->outputs.at);
+    if (shared != NULL) *shared = w->outputs;
+    return DLAB_OK;
+}
+
 static int open_nodes(dlab_world *w)
 {
     const dlab_core *core = w->core;
@@ -121,15 +141,7 @@ static int open_nodes(dlab_world *w)
     w->ghost = dlab_alloc(w->ctx, core->ghost_bytes + DLAB_GUARD_BYTES, 1);
     w->local = dlab_alloc(w->ctx, n, sizeof *w->local);
     w->running = dlab_alloc(w->ctx, n, sizeof *w->running);
-    /* Each output can follow one for the workers, and so can the end of the list. */
-    const bool counts_work = dlab_world_has_workers(w);
-    const uint32_t outputs_max = counts_work ? 2 * core->outputs_max + 1 : core->outputs_max;
-    if (w->ctx->err.code != DLAB_OK || dlab_world_open_outputs(w, &w->outputs, outputs_max, core->bytes_max))
-        return w->ctx->err.code;
-    w->outputs.counts_work = counts_work;
-    /* A step fills only some members of an output. Held outputs are whole copies, and need no zeroing. */
-    if (w->ctx->swarm == NULL) memset(w->outputs.at, 0, outputs_max * sizeof *w->outputs.at);
-    else if (dlab_swarm_lend_outputs(w)) return w->ctx->err.code;
+    if (w->ctx->err.code != DLAB_OK || open_step_outputs(w)) return w->ctx->err.code;
     if (core->durable > 0 && setup->disks == NULL) {
         w->stable = dlab_alloc(w->ctx, w->first_small, core->durable);
         if (w->stable == NULL) return w->ctx->err.code;

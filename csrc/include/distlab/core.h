@@ -293,7 +293,8 @@ static inline void dlab_reply(dlab_outputs *out, uint64_t ticket, unsigned kind,
 }
 
 /* The store executes reads and writes, which cost the test bed's read_work and write_work. If `answers`, the
- * next output must be the message that answers them. These outputs do not count towards `outputs_max`. */
+ * next output must be the message that answers them. An answer to no operation waits for all that the node
+ * has marked before. These outputs do not count towards `outputs_max`. */
 static inline void dlab_execute(dlab_outputs *out, uint32_t reads, uint32_t writes, bool answers)
 {
     if (!out->counts_work) return;

@@ -36,8 +36,8 @@ static double estimate_rate(const dlab_testbed_design *design, const dlab_pool *
     return 1 / fmax(fmax(latency / (double)params->clients, work), SHORTEST_REQUEST);
 }
 
-/* Each group of clients gets the same number of connections, unless `given` is 0 its part of those. In an outage it needs one for each request that
- * arrives within the timeout, and that number has a Poisson distribution. */
+/* Each group of clients gets an equal part of the `given` connections. If that is 0, it gets one for each
+ * request that arrives within the timeout, as in an outage. That number has a Poisson distribution. */
 static int64_t count_connections(const dlab_testbed_params *params, int64_t given, double peak_rate,
                                  uint32_t groups)
 {
@@ -95,7 +95,7 @@ dlab_testbed_share dlab_testbed_share_of(const dlab_testbed_design *design, uint
     dlab_demand *demand = &share.demand;
     demand->keys = (params->keys - shard + params->shards - 1) / params->shards;
 
-    /* With skew, each key of a shard but the first has at most the mean share of the `shards` keys up to it. */
+    /* Each key of a shard but the first has at most the mean share of the `shards` keys up to it. */
     double part = (double)demand->keys / (double)params->keys;
     if (params->zipf > 0)
         part = fmin(1, design->hottest_key * dlab_pow(shard + 1, -params->zipf) + 1 / (double)params->shards);

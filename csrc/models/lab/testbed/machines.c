@@ -76,8 +76,8 @@ static bool are_links_full(const testbed *bed, bed_link_use *use, int64_t now, i
     return use->is_full;
 }
 
-/* A request without a reply has no critical path. It counts as having waited for every backlog of its group. A
- * sender's window hides the backlog of a full link, so that counts for the whole timeout. */
+/* A request without a reply has no critical path. It counts as having waited for every backlog of its group.
+ * A sender's window hides the backlog of a full link, so that counts for the whole timeout. */
 void dlab_testbed_charge_timeout(testbed *bed, uint32_t shard, int64_t now)
 {
     const dlab_estate *estate = &bed->shards.estate;

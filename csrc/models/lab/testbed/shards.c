@@ -1,4 +1,4 @@
-/* See shards.h. The context of the first group stands for all: it gets their errors, and counts their steps. */
+/* See shards.h. The context of the first group gets the errors of all, and counts their steps. */
 #include "models/lab/testbed/shards.h"
 
 #include "engine/frame/setup_internal.h"
