@@ -30,7 +30,7 @@ def build(lab: Lab, source: Path) -> Path:
 
 
 class SlowDisk:
-    """The disk of one server, whose command line must begin with `prefix`. At first it adds no delay."""
+    """A disk for the servers whose command lines begin with `prefix`. At first it adds no delay."""
 
     def __init__(self, lab: Lab) -> None:
         self._control = lab.part().folder / "control"
@@ -38,9 +38,9 @@ class SlowDisk:
         self.prefix = (build(lab, FOLDER / "slow_disk.c"), self._control)
         self.set_fsync(0)
 
-    def set_fsync(self, seconds: float) -> None:
-        """Make each later fsync take this long."""
-        self._fsync = seconds
+    def set_fsync(self, seconds: float, *, in_turn: bool = False) -> None:
+        """Make each later fsync take this long. They overlap, or else run `in_turn` across all servers."""
+        self._fsync, self._in_turn = seconds, in_turn
         self._write(stalled_until=0)
 
     def stall(self, seconds: float) -> None:
@@ -50,7 +50,7 @@ class SlowDisk:
     def _write(self, stalled_until: float) -> None:
         # The file is overwritten in place, because the program may read it at any moment.
         with self._control.open("r+b") as control:
-            control.write(struct.pack("dd", self._fsync, stalled_until))
+            control.write(struct.pack("ddd", self._fsync, stalled_until, self._in_turn))
 
 
 def start_relay(lab: Lab, target: int, delay: float) -> int:

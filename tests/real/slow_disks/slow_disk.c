@@ -1,8 +1,9 @@
 /* slow_disk CONTROL PROGRAM...: runs PROGRAM, and makes each fsync and fdatasync of it and of its children
  * take a set time. A seccomp filter holds the call back and then lets it go on, so calls can overlap.
  *
- * The file CONTROL is read at every call. It holds two doubles: the seconds that a call takes, and the time
- * on CLOCK_MONOTONIC before which no call ends. This needs Linux 5.5 or later; see seccomp_unotify(2). */
+ * The file CONTROL is read at every call. It holds three doubles: the seconds that a call takes, the time on
+ * CLOCK_MONOTONIC before which no call ends, and 1 if calls must take turns. All programs with the same file
+ * then share one queue, whose end is a fourth double. This needs Linux 5.5; see seccomp_unotify(2). */
 #define _GNU_SOURCE
 #include <fcntl.h>
 #include <linux/filter.h>
@@ -12,6 +13,7 @@
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/file.h>
 #include <sys/ioctl.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
@@ -25,6 +27,7 @@ static const double LONGEST_WAIT = 0.1; /* seconds after which the end of the pr
 struct control {
     double fsync_time;
     double stalled_until;
+    double takes_turns;
 };
 
 struct held_call {
@@ -34,6 +37,7 @@ struct held_call {
 
 struct disk {
     int listener;
+    const char *control_path;
     int control_file;
     int held_count;
     struct held_call held[HELD_CALLS_MAX];
@@ -89,6 +93,21 @@ static double release_due_calls(struct disk *disk)
     return wait;
 }
 
+/* Books the disk for `seconds` after the earlier calls of all its programs, and returns when that ends. */
+static double book_turn(const struct disk *disk, double seconds)
+{
+    const int file = open(disk->control_path, O_RDWR);
+    if (file < 0 || flock(file, LOCK_EX) < 0) fail("slow_disk: lock");
+
+    double end = 0; /* the file has no such number before the first turn */
+    if (pread(file, &end, sizeof end, sizeof(struct control)) < 0) fail("slow_disk: queue");
+    if (end < now()) end = now();
+    end += seconds;
+    if (pwrite(file, &end, sizeof end, sizeof(struct control)) != sizeof end) fail("slow_disk: queue");
+    close(file);
+    return end;
+}
+
 /* Waits up to `wait` seconds, less than one, for a call, and holds it. */
 static void hold_next_call(struct disk *disk, double wait)
 {
@@ -101,7 +120,7 @@ static void hold_next_call(struct disk *disk, double wait)
 
     struct control control;
     if (pread(disk->control_file, &control, sizeof control, 0) != sizeof control) fail("slow_disk: control");
-    double due = now() + control.fsync_time;
+    double due = control.takes_turns ? book_turn(disk, control.fsync_time) : now() + control.fsync_time;
     if (due < control.stalled_until) due = control.stalled_until;
     disk->held[disk->held_count++] = (struct held_call){ .id = call.id, .due = due };
 }
@@ -112,7 +131,7 @@ int main(int argc, char **argv)
         fputs("usage: slow_disk CONTROL PROGRAM...\n", stderr);
         return EXIT_FAILURE;
     }
-    struct disk disk = { .control_file = open(argv[1], O_RDONLY | O_CLOEXEC) };
+    struct disk disk = { .control_path = argv[1], .control_file = open(argv[1], O_RDONLY | O_CLOEXEC) };
     if (disk.control_file < 0) fail(argv[1]);
     disk.listener = listen_for_fsyncs();
 
