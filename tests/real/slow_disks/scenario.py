@@ -175,7 +175,7 @@ class Scenario:
 
 def parse_requests(lines: Sequence[str]) -> np.ndarray:
     """Return the output of a load generator as an array of REQUEST."""
-    return np.loadtxt(lines, REQUEST, ndmin=1)
+    return np.loadtxt(lines, REQUEST, usecols=range(len(REQUEST)), ndmin=1)
 
 
 def compute_figures(requests: np.ndarray, begin: float, seconds: float) -> Mapping[str, float]:

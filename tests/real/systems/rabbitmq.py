@@ -6,15 +6,17 @@ import random
 import time
 import uuid
 from collections import Counter, deque
+from collections.abc import Sequence
 from contextlib import suppress
 from functools import partial
 from statistics import fmean
 
 import distlab as dl
 from real.experiment import Experiment, Figure, System, by_figure
-from real.lab import HOST, Lab, free_port, listens, side_by_side, wait_for
+from real.lab import HOST, Lab, Process, free_port, listens, side_by_side, wait_for
 
 MODEL = "messaging.queue"
+PEERS = "cluster_formation.classic_config.nodes"
 BACKLOG = {"arrival_rate": 0, "poison": 0}
 FAST, SLOW = 0.1, 0.49  # s for one message
 MESSAGES = 40  # of the experiment on prefetch
@@ -30,39 +32,62 @@ ROUND_TRIP = (
 SLOWER = f"{ROUND_TRIP} The experiment's consumers are also slow: other runs fit 103 ms a message, not 100."
 
 
-def start(lab: Lab) -> int:
-    """Start the broker and return its port. Without an epmd of ours, Erlang would leave a daemon behind."""
-    port, mapper = free_port(), free_port()
-    (lab.folder / "rabbitmq.conf").write_text(
-        f"listeners.tcp.1 = {HOST}:{port}\ndistribution.listener.interface = {HOST}\n"
-        "handshake_timeout = 60000\n"
-    )
-    (lab.folder / "plugins").write_text("[].")
-    settings = {
-        "NODENAME": "real@localhost",
-        "DIST_PORT": free_port(),
-        "CONFIG_FILE": lab.folder / "rabbitmq.conf",
-        "MNESIA_BASE": lab.folder,
-        "LOG_BASE": lab.folder,
-        "ENABLED_PLUGINS_FILE": lab.folder / "plugins",
-        "SERVER_ADDITIONAL_ERL_ARGS": "+S 1:1 +sbwt none +sbwtdcpu none +sbwtdio none "
-        "-kernel inet_dist_use_interface {127,0,0,1}",
-    }
-    env = {f"RABBITMQ_{name}": value for name, value in settings.items()}
-    env |= {"ERL_EPMD_ADDRESS": HOST, "ERL_EPMD_PORT": mapper}
-    lab.start("epmd", lab.program("epmd"), env=env)
-    wait_for(lambda: listens(mapper), "epmd")
-    broker = lab.start("rabbitmq", lab.program("rabbitmq-server"), env=env)
-    wait_for(lambda: listens(port) or broker.child.poll() is not None, "RabbitMQ", 600, 0.2)
-    if broker.child.poll() is not None:
-        raise RuntimeError(f"RabbitMQ did not start: {broker.log.read_text()[-1500:]}")
-    return port
+class Brokers:
+    """The nodes of a cluster, one for each of `prefixes`, with which their command lines begin.
+
+    Without an epmd of ours, Erlang would leave a daemon behind.
+    """
+
+    def __init__(self, lab: Lab, prefixes: Sequence[Sequence[object]] = ((),)) -> None:
+        mapper = free_port()
+        env = {"ERL_EPMD_ADDRESS": HOST, "ERL_EPMD_PORT": mapper}
+        env["ERL_FLAGS"] = "-kernel inet_dist_use_interface {127,0,0,1}"  # also for the nodes' helpers
+        lab.start("epmd", lab.program("epmd"), env=env)
+        wait_for(lambda: listens(mapper), "epmd")
+        (lab.folder / "plugins").write_text("[].")
+        cookie = lab.folder / ".erlang.cookie"
+        cookie.touch(0o600)
+        cookie.write_text(uuid.uuid4().hex)
+
+        names = [f"real{node}@localhost" for node in range(len(prefixes))]
+        peers = "".join(f"{PEERS}.{node} = {name}\n" for node, name in enumerate(names))
+        self.ports = [free_port() for _ in names]
+        self.nodes: list[Process] = []
+        for name, port, prefix in zip(names, self.ports, prefixes, strict=True):
+            configuration = lab.folder / f"{name}.conf"
+            configuration.write_text(
+                f"listeners.tcp.1 = {HOST}:{port}\ndistribution.listener.interface = {HOST}\n"
+                f"handshake_timeout = 60000\n{peers}"
+            )
+            settings = {
+                "NODENAME": name,
+                "DIST_PORT": free_port(),
+                "CONFIG_FILE": configuration,
+                "MNESIA_BASE": lab.folder,
+                "LOG_BASE": lab.folder,
+                "ENABLED_PLUGINS_FILE": lab.folder / "plugins",
+                "SERVER_ADDITIONAL_ERL_ARGS": "+S 1:1 +sbwt none +sbwtdcpu none +sbwtdio none",
+            }
+            own = env | {f"RABBITMQ_{setting}": value for setting, value in settings.items()}
+            self.nodes.append(lab.start(f"rabbitmq{port}", *prefix, lab.program("rabbitmq-server"), env=own))
+        self.wait()
+
+    def wait(self) -> None:
+        """Wait until all nodes take connections."""
+
+        def is_ready() -> bool:
+            return all(map(listens, self.ports)) or any(node.child.poll() is not None for node in self.nodes)
+
+        wait_for(is_ready, "RabbitMQ", 600, 0.2)
+        for node in self.nodes:
+            if node.child.poll() is not None:
+                raise RuntimeError(f"RabbitMQ did not start: {node.log.read_text()[-1500:]}")
 
 
 def connect(lab: Lab, heartbeat: int = 0):
     import pika
 
-    port = lab.shared("rabbitmq", start)
+    (port,) = lab.shared("rabbitmq", Brokers).ports
     return pika.BlockingConnection(
         pika.ConnectionParameters(HOST, port, heartbeat=heartbeat, socket_timeout=60, stack_timeout=90)
     )

@@ -92,6 +92,17 @@ class Cluster:
 
         return wait_for(agreed, "leader", every=0.1)[0]
 
+    def move_leader(self, node: int) -> None:
+        """Make a member the leader, as `etcdctl move-leader` does."""
+
+        def has_moved() -> bool:
+            leader = self.leader()
+            if leader != node:
+                self.call(leader, "maintenance/transfer-leadership", targetID=self.ids[node])
+            return leader == node
+
+        wait_for(has_moved, "transfer of leadership")
+
     def logged(self, text: str, since: float) -> list[float]:
         """When members logged `text`, as `time.time()`. Their own clocks are more exact than polling."""
         lines = [line for m in self.members for line in m.log.read_text().splitlines() if text in line]

@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
 import distlab as dl
 from distlab._real.testbed_scores import TESTBED
 from real.experiment import Experiment, System, Values, by_figure
-from real.lab import Lab
+from real.lab import Lab, Process
 from real.slow_disks.devices import SlowDisk, build
 from real.slow_disks.scenario import (
     KEYS,
@@ -26,6 +26,7 @@ from real.systems.etcd.cluster import Cluster
 from real.systems.etcd_disks import settings
 from real.systems.etcd_disks.draw import draw_settings
 
+GENERATOR = Path(__file__).with_name("load.go")
 STALL_RUNS = 5
 STEADY_FIGURES = select_figures("throughput", "write_mean", "write_p99", "read_mean", "read_p99")
 
@@ -35,9 +36,33 @@ def on_testbed(consistency: str = "l", endpoints: str = "all", **scenario: Any) 
     return Scenario(**scenario).on_testbed(etcd)
 
 
+def start_load(
+    lab: Lab, scenario: Scenario, began: float, clusters: Sequence[Sequence[int]], **further_flags: object
+) -> Process:
+    """Start a scenario's load on clusters, each of which is given by the ports that clients use."""
+    flags = {
+        "clients": scenario.clients,
+        "rate": scenario.rate,
+        "reads": scenario.read_fraction,
+        "keys": KEYS,
+        "timeout": f"{TIMEOUT}s",
+        "until": began + WARMUP + scenario.seconds,
+    }
+    arguments = [f"-{name}={value}" for name, value in (flags | further_flags).items()]
+    arguments += [",".join(map(str, ports)) for ports in clusters]
+    return lab.start("load", build(lab, GENERATOR), *arguments)
+
+
+def finish_load(load: Process) -> list[str]:
+    """Wait for the end of a load, and return a line for each request."""
+    if load.child.wait():
+        raise RuntimeError(load.log.read_text())
+    return load.log.read_text().splitlines()
+
+
 def run_once(lab: Lab, scenario: Scenario, consistency: str, endpoints: str) -> Mapping[str, float]:
     """Start a cluster, put the load on it, and return all figures."""
-    generator = build(lab, Path(__file__).with_name("load.go"))
+    build(lab, GENERATOR)
     with lab.part_in_memory() as own:
         disks = [SlowDisk(own) for _ in range(scenario.nodes)]
         cluster = Cluster(
@@ -49,21 +74,10 @@ def run_once(lab: Lab, scenario: Scenario, consistency: str, endpoints: str) -> 
         ports = [cluster.ports[member] for member in members]
         scenario.set_disks(disks)
         began = time.monotonic()
-        flags = {
-            "clients": scenario.clients,
-            "rate": scenario.rate,
-            "reads": scenario.read_fraction,
-            "serializable": consistency == "s",
-            "keys": KEYS,
-            "timeout": f"{TIMEOUT}s",
-            "until": began + WARMUP + scenario.seconds,
-        }
-        arguments = [f"-{name}={value}" for name, value in flags.items()]
-        load = own.start("load", generator, *arguments, *(ports[:1] if endpoints == "leader" else ports))
+        asked = ports[:1] if endpoints == "leader" else ports
+        load = start_load(own, scenario, began, [asked], serializable=consistency == "s")
         scenario.inject_stall(began, disks, cluster.members[leader])
-        if load.child.wait():
-            raise RuntimeError(load.log.read_text())
-        requests = parse_requests(load.log.read_text().splitlines())
+        requests = parse_requests(finish_load(load))
     return compute_figures(requests, began + WARMUP, scenario.seconds)
 
 

@@ -1,5 +1,6 @@
-// load FLAGS PORT... puts load on etcd through gRPC, with a random member for each request.
-// It prints "start end is_read succeeded" for each request. It needs only the library of Go 1.25.
+// load FLAGS PORTS... puts load on clusters of etcd through gRPC, with a random member for each request.
+// Each argument has the ports of one cluster, with commas. Key k belongs to cluster k mod their number.
+// It prints "start end is_read succeeded cluster" for each request. It needs only the library of Go 1.25.
 package main
 
 import (
@@ -7,13 +8,17 @@ import (
 	"bytes"
 	"context"
 	"encoding/binary"
+	"errors"
 	"flag"
 	"fmt"
 	"io"
+	"math"
 	"math/rand"
 	"net/http"
 	"os"
 	"runtime/debug"
+	"sort"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -38,6 +43,7 @@ var (
 	readFraction = flag.Float64("reads", 0, "share of the requests that are reads")
 	serializable = flag.Bool("serializable", false, "reads may be stale")
 	keys         = flag.Int("keys", 1, "number of keys")
+	zipf         = flag.Float64("zipf", 0, "key k gets a share proportional to (k + 1)^-zipf")
 	timeout      = flag.Duration("timeout", time.Second, "time after which a request has failed")
 	until        = flag.Float64("until", 0, "monotonic time at which the load ends")
 )
@@ -56,45 +62,58 @@ func appendBytes(message []byte, field byte, data []byte) []byte {
 	return append(message, data...)
 }
 
-func randomKey() []byte {
-	return appendBytes(nil, keyField, fmt.Appendf(nil, "k%d", rand.Intn(*keys)))
+func encodeKey(key int) []byte {
+	return appendBytes(nil, keyField, fmt.Appendf(nil, "k%d", key))
 }
 
 type generator struct {
 	transport *http.Transport
-	ports     []string
+	clusters  [][]string // the ports of each
+	weights   []float64  // of each key together with those before it
 	lock      sync.Mutex // of output
 	output    *bufio.Writer
 }
 
-// call sends a message to a method of a random member's service KV, and returns whether it succeeded.
-func (g *generator) call(method string, message []byte) bool {
+func (g *generator) drawKey() int {
+	return sort.SearchFloat64s(g.weights, rand.Float64()*g.weights[*keys-1])
+}
+
+// call sends a message to a method of the service KV at a random member of the key's cluster, and returns
+// whether it succeeded. Like etcd's own client, it avoids a member that refuses connections.
+func (g *generator) call(key int, method string, message []byte) bool {
 	body := binary.BigEndian.AppendUint32([]byte{0}, uint32(len(message)))
 	body = append(body, message...)
 	ctx, cancel := context.WithTimeout(context.Background(), *timeout)
 	defer cancel()
-	url := "http://127.0.0.1:" + g.ports[rand.Intn(len(g.ports))] + "/etcdserverpb.KV/" + method
-	request, _ := http.NewRequestWithContext(ctx, "POST", url, bytes.NewReader(body))
-	request.Header = http.Header{"Content-Type": {"application/grpc"}, "Te": {"trailers"}}
-	reply, err := g.transport.RoundTrip(request)
-	if err != nil {
-		return false
+	ports := g.clusters[key%len(g.clusters)]
+	for _, member := range rand.Perm(len(ports)) {
+		url := "http://127.0.0.1:" + ports[member] + "/etcdserverpb.KV/" + method
+		request, _ := http.NewRequestWithContext(ctx, "POST", url, bytes.NewReader(body))
+		request.Header = http.Header{"Content-Type": {"application/grpc"}, "Te": {"trailers"}}
+		reply, err := g.transport.RoundTrip(request)
+		if errors.Is(err, syscall.ECONNREFUSED) {
+			continue
+		}
+		if err != nil {
+			return false
+		}
+		defer reply.Body.Close()
+		io.Copy(io.Discard, reply.Body)
+		return reply.Trailer.Get("Grpc-Status") == "0"
 	}
-	defer reply.Body.Close()
-	io.Copy(io.Discard, reply.Body)
-	return reply.Trailer.Get("Grpc-Status") == "0"
+	return false
 }
 
-func (g *generator) read(mayBeStale bool) bool {
-	message := randomKey()
+func (g *generator) read(key int, mayBeStale bool) bool {
+	message := encodeKey(key)
 	if mayBeStale {
 		message = append(message, serializableField<<3, 1)
 	}
-	return g.call("Range", message)
+	return g.call(key, "Range", message)
 }
 
-func (g *generator) write() bool {
-	return g.call("Put", appendBytes(randomKey(), valueField, bytes.Repeat([]byte("v"), valueSize)))
+func (g *generator) write(key int) bool {
+	return g.call(key, "Put", appendBytes(encodeKey(key), valueField, bytes.Repeat([]byte("v"), valueSize)))
 }
 
 func digit(value bool) int {
@@ -107,17 +126,18 @@ func digit(value bool) int {
 // request makes one request of the load, prints its line, and returns whether it succeeded.
 func (g *generator) request() bool {
 	start := now()
+	key := g.drawKey()
 	isRead := rand.Float64() < *readFraction
 	var succeeded bool
 	if isRead {
-		succeeded = g.read(*serializable)
+		succeeded = g.read(key, *serializable)
 	} else {
-		succeeded = g.write()
+		succeeded = g.write(key)
 	}
 	end := now()
 	g.lock.Lock()
 	defer g.lock.Unlock()
-	fmt.Fprintf(g.output, "%.6f %.6f %d %d\n", start, end, digit(isRead), digit(succeeded))
+	fmt.Fprintf(g.output, "%.6f %.6f %d %d %d\n", start, end, digit(isRead), digit(succeeded), key%len(g.clusters))
 	return succeeded
 }
 
@@ -128,11 +148,18 @@ func main() {
 	protocols.SetUnencryptedHTTP2(true)
 	g := generator{
 		transport: &http.Transport{Protocols: &protocols, DisableCompression: true},
-		ports:     flag.Args(),
 		output:    bufio.NewWriterSize(os.Stdout, 1<<24),
 	}
-	for range openingRequests {
-		g.read(true)
+	for _, ports := range flag.Args() {
+		g.clusters = append(g.clusters, strings.Split(ports, ","))
+	}
+	total := 0.0
+	for key := range *keys {
+		total += math.Pow(float64(key+1), -*zipf)
+		g.weights = append(g.weights, total)
+	}
+	for key := range openingRequests * len(g.clusters) {
+		g.read(key, true)
 	}
 
 	var running sync.WaitGroup
