@@ -46,6 +46,7 @@ OPERATOR = {"postgresql_standby": {"failover_timeout", "heartbeat_interval"}}
 
 # On the test bed, these describe the machines and the load, which are the same for every store.
 ALLOWED_ON_TESTBED = ALLOWED | {"model", "nodes", "timeout", "value_size", "connections"}
+ALLOWED_ON_TESTBED |= {"shards", "leaders", "fsync_sharing"}
 STORES = ("consensus.raft", "replication.leader_follower_store", "replication.leaderless_quorum_kv")
 ON_TESTBED = [name for name in experiment.names() if experiment.system(name).uses_testbed]
 
@@ -118,7 +119,7 @@ def test_experiments_on_the_test_bed_change_no_behaviour(name):
         if its_experiment.model == TESTBED:
             assert store.keys() <= ALLOWED_ON_TESTBED
             store = store["model"]
-        if system.title in has_preset and its_experiment.model in (TESTBED, *STORES):
+        if system.title.removeprefix("Sharded ") in has_preset and its_experiment.model in (TESTBED, *STORES):
             assert isinstance(store, dl.Preset) and list_overrides(store, {}) == set()
 
 

@@ -5,6 +5,7 @@ import random
 import sys
 import time
 
+import numpy as np
 import pytest
 
 import distlab as dl
@@ -12,7 +13,8 @@ from distlab._real import records, testbed_scores
 from distlab._real.testbed_scores import Group, Score
 from real import trials
 from real.experiment import system
-from real.lab import Lab
+from real.lab import Lab, side_by_side
+from real.slow_disks import shards
 from real.slow_disks.devices import SlowDisk
 from real.slow_disks.scenario import compute_figures, parse_requests
 from real.systems.etcd_disks import draw
@@ -49,6 +51,27 @@ def test_a_slow_disk_delays_syncs_and_nothing_else():
         with pytest.raises(RuntimeError, match="No such file"):
             own.run(*disk.prefix, "./absent")
     assert not own.folder.exists()
+
+
+@pytest.mark.tier(1)
+@pytest.mark.skipif(sys.platform != "linux", reason="needs seccomp")
+@pytest.mark.parametrize(("in_turn", "rounds"), [(False, 1), (True, 3)])
+def test_the_programs_of_one_disk_sync_side_by_side_or_in_turn(in_turn, rounds):
+    with Lab() as lab:
+        own = lab.part_in_memory()
+        disk = SlowDisk(own)
+        disk.set_fsync(0.5, in_turn=in_turn)
+        began = time.monotonic()
+        side_by_side([lambda: own.run(*disk.prefix, "sync", ".")] * 3)
+        assert rounds <= (time.monotonic() - began) / 0.5 < rounds + 1.9
+
+
+def test_an_outage_counts_by_the_requests_of_the_shards_that_lose_their_leader():
+    # Shard 0 has 3 of the 4 requests. Its longest gap in the window from 1.5 s to 6.5 s lasts for 3 s.
+    rows = [(1.5, 2, 0, 1, 0), (2, 3, 0, 0, 0), (3.5, 5, 0, 1, 0), (2, 3, 0, 1, 1)]
+    killed = shards.Sharded(fsync=0.01, shards=2, killed=True)
+    figures = killed.compute_figures(np.array(rows, shards.SHARDED_REQUEST), began=0)
+    assert figures == {"outage": 3 * 3 / 4, "success": 3 / 4, "write_mean": 1}
 
 
 def test_figures_count_replies_in_the_window_and_requests_that_began_in_it():
