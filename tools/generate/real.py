@@ -16,6 +16,14 @@ from generate import markdown, real_picture, witnesses
 NOTICE = "<!-- Written by `make generate` from python/distlab/_real; do not edit. -->"
 # Systems that are built from programs which are also measured on their own.
 WHOLE_SYSTEMS = {
+    "etcd_shards": "Up to eight clusters of etcd share three machines with one delayed disk each. The "
+    "settings vary `shards`, `leaders`, the skew, one slow disk and one killed machine. Each member has its "
+    'own files, so `fsync_sharing` is "in turn" or "side by side", as the disk runs its fsyncs. Eight '
+    "clusters that take turns at fsyncs of 10 ms made 77 writes a second for 32 clients, and one cluster "
+    "220 for 12.",
+    "rabbitmq_shards": "Up to eight quorum queues share three nodes, in the same kinds of setting as for "
+    'etcd. A node has one write-ahead log for all its queues, so `fsync_sharing` is "one log": 1, 3 and 8 '
+    "queues all confirmed 274 to 285 messages a second for 12 clients, with fsyncs of 20 ms in turn.",
     "load_test": "`dl.fit` gets a server's latencies at low loads, and predicts the load at which they rise. "
     "Only these experiments depend on the speed of a loaded server.",
     "web_stack": "nginx passes requests to a service with retries, which reads from PostgreSQL through "

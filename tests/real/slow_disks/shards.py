@@ -140,10 +140,9 @@ def run_once(store: Store, scenario: Sharded) -> Mapping[str, float]:
 
 
 def predict(parameters: Mapping[str, Any]) -> Values:
-    """Return all figures of the test bed."""
+    """Return the mean of each figure on the test bed."""
     sweep = dl.sweep(TESTBED, **parameters, reps=REPS, seed=1, threads=1, progress=False, keep="shards")
-    values = {name: sweep[figure.metric or "shards.0.latency_mean"] for name, figure in SHARD_FIGURES.items()}
-    return {name: np.ravel(runs) for name, runs in values.items()}
+    return {name: [sweep[figure.metric or "shards.0.latency_mean"]] for name, figure in SHARD_FIGURES.items()}
 
 
 def define_experiments(
@@ -152,8 +151,16 @@ def define_experiments(
     testbed: Callable[..., Mapping[str, Any]],
     settings: Sequence[Setting],
     draw: Callable[[random.Random], Sequence[Setting]],
+    difference: str = "",
 ) -> dict[str, Experiment]:
-    """Return a store's experiments: one with the given settings, and one whose settings are drawn."""
+    """Return a store's experiments: one with the given settings, and one whose settings are drawn.
+
+    `difference` says why the model may miss any figure of this store, if that is known.
+    """
+    figures = {
+        name: replace(figure, difference=difference or figure.difference)
+        for name, figure in SHARD_FIGURES.items()
+    }
 
     def measure(lab: Lab, **setting: Any) -> Values:
         store, scenario = lab.shared(start, start), Sharded(**setting)
@@ -162,7 +169,7 @@ def define_experiments(
     chosen = Experiment(
         text,
         TESTBED,
-        SHARD_FIGURES,
+        figures,
         measure,
         settings=(),
         new=settings,

@@ -42,7 +42,8 @@ SETTINGS = (
     {"fsync": 0.005, "disk": "in turn", "shards": 4, "rate": 200, "slow_fsync": 0.02},
     {"fsync": 0.005, "disk": "in turn", "shards": 6, "rate": 300, "killed": True, "leaders": "packed"},
 )
-FSYNCS = {"side by side": (0.02, 0.06), "in turn": (0.005, 0.015)}  # the ranges of a draw, in s
+# The ranges of a draw, in s. With faster fsyncs side by side, 24 members keep two cores busy.
+FSYNCS = {"side by side": (0.04, 0.08), "in turn": (0.005, 0.015)}
 
 
 def on_testbed(**setting: Any) -> dict[str, Any]:

@@ -24,10 +24,10 @@ from real.systems.rabbitmq import Brokers
 if TYPE_CHECKING:
     import pika
 
-TEXT = """Each shard is a quorum queue on three nodes, each of which has a delayed disk. A write is a message of
-100 bytes, which succeeds with its publisher confirm; nothing is consumed. The publisher uses the last node.
-Another `machine` may have a slower disk, or be killed. The design is Raft with `storage="async"`, and with
-parameters from the source of Ra, RabbitMQ's library for Raft."""
+TEXT = """Each shard is a quorum queue on three nodes, each of which has a delayed disk. A write is a message
+of 100 bytes, which succeeds with its publisher confirm; nothing is consumed. The publisher uses the last
+node. Another `machine` may have a slower disk, or be killed. The design is Raft with `storage="async"`, and
+with parameters from the source of Ra, RabbitMQ's library for Raft."""
 SETTINGS = (
     {"fsync": 0.02, "disk": "in turn", "shards": 1, "clients": 12},
     {"fsync": 0.02, "disk": "in turn", "shards": 3, "clients": 12},
@@ -50,6 +50,10 @@ SETTINGS = (
     {"fsync": 0.02, "disk": "side by side", "shards": 6, "rate": 300, "killed": True},
 )
 FSYNCS = {"side by side": (0.02, 0.06), "in turn": (0.02, 0.06)}  # the ranges of a draw, in s
+DIFFERENCE = (
+    "The model leaves out Ra's file of terms and votes, which a node syncs about ten times every 5 s, and "
+    "more often in elections. That lengthens an election, and delays the log where fsyncs run in turn."
+)
 QUEUE = {"x-queue-type": "quorum", "x-queue-leader-locator": "client-local"}
 BODY = b"v" * 100
 
@@ -74,7 +78,7 @@ DESIGN = {
 
 
 def on_testbed(**setting: Any) -> dict[str, Any]:
-    """All queues of a node write to one log, so it does not matter whether the disk lets fsyncs overlap."""
+    """All queues of a node write to one log, whether or not its disk lets fsyncs overlap."""
     return Sharded(**setting).on_testbed(dl.setup("consensus.raft", **DESIGN)) | {"fsync_sharing": "one log"}
 
 
@@ -168,5 +172,5 @@ def version(lab: Lab) -> str:
 
 
 DRAW = partial(shards.draw_settings, fsyncs=FSYNCS)
-EXPERIMENTS = shards.define_experiments(TEXT, Queues, on_testbed, SETTINGS, DRAW)
+EXPERIMENTS = shards.define_experiments(TEXT, Queues, on_testbed, SETTINGS, DRAW, DIFFERENCE)
 SYSTEM = System("Sharded RabbitMQ", ("rabbitmq",), version, EXPERIMENTS)
