@@ -182,6 +182,7 @@ static int64_t fsync_from(dlab_disk *d, dlab_fsync_queue *queue, int64_t start, 
 {
     const double each = draw_latency(d), latency = each * count;
     if (each > 0) queue->latency_ns = each;
+    queue->bytes_before = queue->last_bytes;
     queue->last_bytes = 0;
     queue->fsyncs++;
     d->all_fsyncs += count;
@@ -190,13 +191,17 @@ static int64_t fsync_from(dlab_disk *d, dlab_fsync_queue *queue, int64_t start, 
     return use_device(d, start, latency <= 0 ? 0 : latency + 0.5);
 }
 
+static void begin_due_batch(dlab_fsync_queue *queue, int64_t now)
+{
+    if (queue->batch_until == 0 || now < queue->busy_until) return;
+    queue->busy_until = queue->batch_until;
+    queue->batch_until = 0;
+}
+
 /* The end of the fsync that a write issued now waits for. */
 static int64_t join_fsync(dlab_disk *d, dlab_fsync_queue *queue, int64_t now)
 {
-    if (queue->batch_until != 0 && now >= queue->busy_until) {
-        queue->busy_until = queue->batch_until;
-        queue->batch_until = 0;
-    }
+    begin_due_batch(queue, now);
     if (now >= queue->busy_until) return queue->busy_until = fsync_from(d, queue, now, 1);
     if (!d->p->group_commit) return queue->busy_until = fsync_from(d, queue, queue->busy_until, 1);
     if (queue->batch_until == 0) queue->batch_until = fsync_from(d, queue, queue->busy_until, 1);
@@ -216,6 +221,32 @@ static int64_t fill_fsyncs(dlab_disk *d, dlab_fsync_queue *queue, int64_t now, u
     const int64_t last_end = join_fsync(d, queue, now);
     queue->last_bytes = rest - full * d->fsync_bytes;
     return last_end;
+}
+
+/* A store gathers what arrives during an fsync, and hands it over when it learns of the end. A shared log has
+ * begun its next fsync by then, whereas a real one would have had these writes in time. So they join that
+ * fsync if they fit. Returns whether this write does. */
+static bool join_running_fsync(dlab_disk *d, dlab_fsync_queue *queue, int64_t now, uint32_t weight)
+{
+    begin_due_batch(queue, now);
+    const bool has_batch = queue->batch_until != 0;
+    const uint64_t running = queue->fsyncs - has_batch;
+    double *bytes = has_batch ? &queue->bytes_before : &queue->last_bytes;
+    const bool is_next = running == d->last_fsync + 1 || running == d->last_fsync;
+    if (now >= queue->busy_until || !is_next || *bytes + weight > d->fsync_bytes) return false;
+    *bytes += weight;
+    d->last_fsync = running;
+    return true;
+}
+
+/* The time at which a write that is issued now is durable. */
+static int64_t plan_write(dlab_disk *d, dlab_fsync_queue *queue, int64_t now, uint32_t weight)
+{
+    if (d->hands_over && d->p->group_commit && join_running_fsync(d, queue, now, weight))
+        return queue->busy_until;
+    const int64_t done = fill_fsyncs(d, queue, now, weight);
+    d->last_fsync = queue->fsyncs;
+    return done;
 }
 
 /* Decide the status of a write. A misdirected write changes *offset. */
@@ -251,11 +282,11 @@ int dlab_disk_put_sized(dlab_disk *d, int64_t now, uint32_t offset, const void *
     if (reserve_bytes(d, length, ctx)) return ctx->err.code;
     /* A full disk is reported at once; a write error is reported when the fsync ends. */
     dlab_fsync_queue *queue = queue_of(d);
-    *done = status == DLAB_DISK_FULL ? now : fill_fsyncs(d, queue, now, weight);
+    *done = status == DLAB_DISK_FULL ? now : plan_write(d, queue, now, weight);
     d->latency_ns = queue->latency_ns;
     *dlab_disk_at(d, d->count) = (dlab_disk_write){ .ticket = ticket,
                                                     .done = *done,
-                                                    .fsync = queue->fsyncs,
+                                                    .fsync = d->last_fsync,
                                                     .begin = d->bytes_end,
                                                     .offset = offset,
                                                     .length = length,

@@ -61,8 +61,8 @@ typedef struct dlab_machine_state {
     dlab_hardware *hardware;
     DLAB_RING(dlab_event) paused_answers; /* whose work has ended during a pause */
     dlab_card card[DLAB_DIRECTIONS];
-    int64_t work_ends; /* the end of all that the node has given the workers in its incarnation `work_life` */
-    uint32_t work_life;
+    int64_t work_ends; /* the end of all that the node has given the workers in `work_incarnation` */
+    uint32_t work_incarnation;
     int64_t write_ends; /* the end of the latest write that the node has waited for */
     uint32_t taken_in;  /* inputs at the head of the inbox whose processing time is spent (overlap.h) */
 } dlab_machine_state;

@@ -5,7 +5,7 @@
 #include "engine/sim/tenants.h"
 #include "engine/sim/world_internal.h"
 
-/* --- Whom a fault strikes */
+/* --- Targets */
 
 static bool is_machine_up(const dlab_estate *estate, uint32_t machine)
 {
@@ -70,7 +70,7 @@ static const char *name_of_machine(void *self, uint32_t machine)
     return dlab_site_name(sites, dlab_site_of_server(sites, machine));
 }
 
-/* --- Striking */
+/* --- Injecting */
 
 static bool cuts_links(int32_t kind) { return (DLAB_FAULTS_THAT_CUT >> kind & 1) != 0; }
 
@@ -121,7 +121,7 @@ static dlab_blow aim_at_tenant(const dlab_blow *blow, const dlab_tenancy *tenanc
                         .machine_of = tenancy->machine_of };
 }
 
-static int strike_tenant(const dlab_tenancy *tenancy, const dlab_fault *fault, bool begins)
+static int inject_into_tenant(const dlab_tenancy *tenancy, const dlab_fault *fault, bool begins)
 {
     const dlab_estate *estate = tenancy->estate;
     dlab_world *world = tenancy->world;
@@ -137,7 +137,7 @@ static int strike_tenant(const dlab_tenancy *tenancy, const dlab_fault *fault, b
     return dlab_world_take_fault(world, copy, begins);
 }
 
-static int strike_machines(void *self, dlab_faults *faults, const dlab_fault *fault, bool begins)
+static int inject_into_machines(void *self, dlab_faults *faults, const dlab_fault *fault, bool begins)
 {
     dlab_estate *estate = self;
     dlab_ctx *ctx = faults->host.ctx;
@@ -146,7 +146,7 @@ static int strike_machines(void *self, dlab_faults *faults, const dlab_fault *fa
     if (estate->sites->count > 0 && cuts_links(fault->blow.kind)) update_site_cuts(estate);
     for (uint32_t tenant = 0; tenant < estate->tenant_count; tenant++) {
         const dlab_error *err = &estate->tenants[tenant].world->ctx->err;
-        if (strike_tenant(&estate->tenants[tenant], fault, begins) == DLAB_OK) continue;
+        if (inject_into_tenant(&estate->tenants[tenant], fault, begins) == DLAB_OK) continue;
         return tenant == 0 ? err->code : dlab_fail(&ctx->err, err->code, "%s", err->text);
     }
     return dlab_step(ctx, estate->tenant_count);
@@ -168,7 +168,7 @@ static int open_estate_faults(dlab_estate *estate, const dlab_world *first, cons
                                    .kinds = own->kinds,
                                    .now = dlab_fault_queue_now,
                                    .at = dlab_fault_queue_add,
-                                   .strike = strike_machines,
+                                   .strike = inject_into_machines,
                                    .leader = own->leader != NULL ? leading_machine : NULL,
                                    .follows = leads_fewest,
                                    .objection = own->objection != NULL ? objection_of_tenants : NULL,

@@ -54,9 +54,9 @@ int dlab_world_execute(dlab_world *world, uint32_t node, const dlab_output *work
     const int64_t read_at = queue_work(world, node, estate->read_work, work->offset);
     const int64_t done_at = read_at > written_at ? read_at : written_at;
     dlab_machine_state *state = &world->machines->at[node];
-    if (state->work_life != world->nodes[node].lives || done_at > state->work_ends)
+    if (state->work_incarnation != world->nodes[node].lives || done_at > state->work_ends)
         state->work_ends = done_at;
-    state->work_life = world->nodes[node].lives;
+    state->work_incarnation = world->nodes[node].lives;
     if (!answers) return DLAB_OK;
     /* An answer without work of its own waits for what the node has marked before. */
     return keep_answer(world, node, work + 1, work->offset + work->length > 0 ? done_at : state->work_ends);

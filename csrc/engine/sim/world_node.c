@@ -116,6 +116,7 @@ DLAB_ALWAYS_INLINE int step_with(dlab_world *w, bool instrumented, const dlab_ev
     if (event->kind == DLAB_EVENT_DELIVER || event->kind == DLAB_EVENT_REQUEST)
         return step_with_message(w, instrumented, event, dlab_world_flight(w, dlab_event_flight(event)), &in);
     if (event->kind == DLAB_EVENT_PERSISTED) {
+        w->persisted_in = w->events;
         in.kind = DLAB_ON_PERSISTED;
         in.status = dlab_persisted_status(event);
         in.ticket = dlab_event_ticket(event);

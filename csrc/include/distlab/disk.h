@@ -82,6 +82,7 @@ typedef struct dlab_fsync_queue {
     uint64_t fsyncs;     /* begun or waited for, so far */
     bool lie;            /* the last of them does */
     double last_bytes;   /* what the last fsync in line writes so far */
+    double bytes_before; /* and the one before it */
     double latency_ns;   /* of that fsync; 0: none has taken any time */
 } dlab_fsync_queue;
 
@@ -103,6 +104,8 @@ typedef struct dlab_disk {
     uint64_t bytes_end; /* bytes that ever came */
     dlab_fsync_queue queue;
     dlab_fsync_queue *shared_queue; /* of a log that holds the writes of other disks too; NULL: `queue` */
+    uint64_t last_fsync;            /* the number of the one that has its latest write */
+    bool hands_over;                /* its node is handling the end of a shared fsync */
     int64_t *device_free_at;        /* of a device that syncs one log at a time; NULL: this log has its own */
     double slow;                    /* factor on latency */
     double written;                 /* bytes */

@@ -155,6 +155,12 @@ def test_how_long_a_write_waits_for_a_shared_disk(sharing, fsyncs):
     assert result.latency_mean == pytest.approx(fsyncs * 0.010, rel=0.06)
 
 
+@pytest.mark.parametrize("model", [*STORES[:2], STORES[2] + "(ack=all)", STORES[3]])
+def test_one_log_serves_many_groups_as_fast_as_one(model):
+    load = {"model": model, "read_fraction": 0, "arrival_rate": 300, "fsync": "40ms"}
+    assert run(shards=8, **load).latency_mean == pytest.approx(run(**load).latency_mean, rel=0.05)
+
+
 def test_placement():
     assert members(nodes=12, shards=4) == [[0, 1, 2], [3, 4, 5], [6, 7, 8], [9, 10, 11]]
     assert members(nodes=4, shards=6) == [[0, 1, 2], [1, 2, 3], [2, 3, 0], [3, 0, 1], [0, 2, 3], [1, 3, 0]]
