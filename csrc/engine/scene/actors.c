@@ -78,7 +78,10 @@ void dlab_scene_actor(dlab_scene *s, uint32_t actor, uint32_t node, const char *
     char buffer[TEXT_MAX];
     va_list arguments;
     if (node == DLAB_NOBODY && actor < s->first_gathered) s->first_gathered = actor;
-    if (drawn_actor(s, actor) != actor || dlab_scene_has(s, actor)) return;
+    if (is_gathered(s, actor)) return;
+    actor = placed_actor(s, actor);
+    node = placed_actor(s, node);
+    if (dlab_scene_has(s, actor)) return;
     va_start(arguments, format);
     const char *text = dlab_scene_format(buffer, format, arguments);
     va_end(arguments);
@@ -136,6 +139,8 @@ static bool is_over(dlab_scene *s, int64_t time)
 void dlab_scene_link(dlab_scene *s, int64_t time, uint32_t from, uint32_t to, const char *format, ...)
 {
     va_list arguments;
+    from = placed_actor(s, from);
+    to = placed_actor(s, to);
     if (is_over(s, time) || time > s->end || !dlab_scene_has(s, from) || !dlab_scene_has(s, to)) return;
     va_start(arguments, format);
     const uint32_t text = dlab_scene_text(s, format, arguments);
@@ -157,6 +162,7 @@ static void set_state(dlab_scene *s, int64_t time, uint32_t actor, uint32_t name
 
 void dlab_scene_value(dlab_scene *s, int64_t time, uint32_t actor, const char *name, double value)
 {
+    actor = placed_actor(s, actor);
     if (is_over(s, time) || !dlab_scene_has(s, actor)) return;
     const uint32_t word = dlab_scene_word(s, name, strlen(name));
     if (is_kept(s, word)) set_state(s, time, actor, word, NO_TEXT, value);
@@ -178,6 +184,7 @@ void dlab_scene_state(dlab_scene *s, int64_t time, uint32_t actor, const char *f
 {
     char buffer[TEXT_MAX];
     va_list arguments;
+    actor = placed_actor(s, actor);
     const bool tells_fault = begins_with(format, "status=");
     const bool is_wanted = !is_over(s, time) && dlab_scene_has(s, actor);
     if (!tells_fault && !is_wanted) return;
@@ -204,6 +211,7 @@ void dlab_scene_state(dlab_scene *s, int64_t time, uint32_t actor, const char *f
 
 void dlab_scene_sample(dlab_scene *s, int64_t time, uint32_t actor, const char *name, double value)
 {
+    actor = placed_actor(s, actor);
     if (!dlab_scene_covers(s, time) || !dlab_scene_has(s, actor)) return;
     const uint32_t word = dlab_scene_word(s, name, strlen(name));
     const double row[] = { (double)time, actor_cell(actor), word, value, value, 1 };

@@ -7,6 +7,17 @@ void dlab_scene_gather(dlab_scene *scene, uint32_t groups)
     scene->first_gathered = DLAB_FIRST_GROUP_ACTOR;
 }
 
+void dlab_scene_place(dlab_scene *scene, const uint8_t *machine_of, uint32_t servers)
+{
+    scene->machine_of = machine_of;
+    scene->first_gathered = servers;
+}
+
+uint32_t dlab_scene_machine(const dlab_scene *scene, uint32_t machine)
+{
+    return scene->machine_of != NULL ? DLAB_FIRST_MACHINE_ACTOR + machine : machine;
+}
+
 void dlab_scene_await_failover(dlab_scene *scene, double seconds) { scene->course.failover = 1e9 * seconds; }
 
 int dlab_scene_parameters(dlab_scene *scene, const dlab_setup *component, dlab_ctx *ctx)

@@ -100,6 +100,7 @@ struct dlab_scene {
     thinning thinning;
     course course;
     uint32_t groups, first_gathered; /* see dlab_scene_gather; no groups: nobody is gathered */
+    const uint8_t *machine_of;       /* see dlab_scene_place; NULL: servers keep their numbers */
     span better;                     /* a window to record instead; zeros if there is none */
 };
 
@@ -111,10 +112,25 @@ static inline double *row_of(const dlab_scene *s, int table, size_t k)
 static inline double actor_cell(uint32_t actor) { return actor == DLAB_NOBODY ? -1 : (double)actor; }
 static inline double time_cell(int64_t time) { return time == ENDLESS ? INFINITY : (double)time; }
 
-/* The actor that is drawn for this one: its group if it is gathered, or else itself. */
+static inline bool is_gathered(const dlab_scene *s, uint32_t actor)
+{
+    return s->groups > 0 && actor >= s->first_gathered && actor < DLAB_FIRST_GROUP_ACTOR;
+}
+
+/* The actor that gets the states and places of this one: its machine if servers are placed, or else itself.
+ * A gathered actor could have the number of a machine, so it becomes one that nobody declares. */
+static inline uint32_t placed_actor(const dlab_scene *s, uint32_t actor)
+{
+    if (s->machine_of == NULL || actor == DLAB_NOBODY) return actor;
+    if (is_gathered(s, actor)) return DLAB_FIRST_GROUP_ACTOR - 1;
+    if (actor < s->first_gathered) return s->machine_of[actor];
+    return actor >= DLAB_FIRST_MACHINE_ACTOR ? actor - DLAB_FIRST_MACHINE_ACTOR : actor;
+}
+
+/* The actor that gets the messages, events and cuts of this one: its group if it is gathered. */
 static inline uint32_t drawn_actor(const dlab_scene *s, uint32_t actor)
 {
-    if (s->groups == 0 || actor < s->first_gathered || actor >= DLAB_FIRST_GROUP_ACTOR) return actor;
+    if (!is_gathered(s, actor)) return placed_actor(s, actor);
     return DLAB_FIRST_GROUP_ACTOR + (actor - s->first_gathered) % s->groups;
 }
 

@@ -9,7 +9,13 @@ enum { RESTING_MAX = 300 };
 
 static entry_key place_key(dlab_scene *s, dlab_place place)
 {
-    return (entry_key){ PLACE, dlab_scene_word(s, place.name, strlen(place.name)), place.owner, 0 };
+    const uint32_t name = dlab_scene_word(s, place.name, strlen(place.name));
+    return (entry_key){ PLACE, name, placed_actor(s, place.owner), 0 };
+}
+
+static bool has_owner(dlab_scene *s, dlab_place place)
+{
+    return dlab_scene_has(s, placed_actor(s, place.owner));
 }
 
 static entry_key item_key(entry_key place, int64_t key)
@@ -48,7 +54,7 @@ static void item_row(dlab_scene *s, const entry *e, int64_t end, dlab_item_end h
 void dlab_scene_put(dlab_scene *s, int64_t time, dlab_place place, int64_t key, const char *format, ...)
 {
     va_list arguments;
-    if (is_over(s, time, place) || !dlab_scene_has(s, place.owner)) return;
+    if (is_over(s, time, place) || !has_owner(s, place)) return;
     va_start(arguments, format);
     const uint32_t text = time > s->end ? 0 : dlab_scene_text(s, format, arguments);
     va_end(arguments);
@@ -113,7 +119,7 @@ void dlab_scene_stay(dlab_scene *s, int64_t from, int64_t until, dlab_place plac
 {
     va_list arguments;
     (void)dlab_scene_covers(s, until);
-    if (is_over(s, from, place) || !dlab_scene_has(s, place.owner)) return;
+    if (is_over(s, from, place) || !has_owner(s, place)) return;
     count_item(s, place_key(s, place), from, 1);
     count_item(s, place_key(s, place), until, -1);
     if (from > s->end || until < s->begin) return;

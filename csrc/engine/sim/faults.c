@@ -7,7 +7,7 @@
 
 #include "engine/containers/text.h"
 #include "engine/frame/load_changes.h"
-#include "engine/scene/scene.h"
+#include "engine/scene/hosting.h"
 #include "engine/sim/assumptions.h"
 #include "engine/sim/faults_account.h"
 #include "engine/sim/faults_plan.h"
@@ -274,7 +274,8 @@ static DLAB_SCENE_CALL void show_fault(const dlab_faults *f, const dlab_fault *p
                          dlab_fault_names[b->kind], isfinite(row->amount) ? row->amount : 0, row->by_hand);
         for (uint32_t from = 0; from < nodes; from++)
             for (uint32_t to = 0; to < nodes; to++)
-                if (dlab_fault_affects(b, from, to)) dlab_scene_fault_link(s, id, from, to);
+                if (dlab_fault_affects(b, from, to))
+                    dlab_scene_fault_link(s, id, dlab_scene_machine(s, from), dlab_scene_machine(s, to));
     }
     if (!begins || dlab_fault_is_instant(b->kind)) dlab_scene_heal(s, now, id);
 }

@@ -69,10 +69,10 @@ def load(model: str) -> JsonObject | None:
 def _hosting_overrides(host: JsonObject, guest: JsonObject) -> JsonObject:
     """Return the keys that replace those of a design while its model hosts another model.
 
-    The guest's design draws the protocol. The host keeps its charts, its clients, its closing captions and
-    the captions of the faults that it has rules for.
+    The guest's design draws the protocol. The host keeps its charts, its clients, its closing captions, the
+    captions of the faults that it has rules for, and the entries of its legend that have a condition.
     """
-    own_faults = [rule["fault"] for rule in host["moments"] if "fault" in rule]
+    own_faults = [rule["fault"] for rule in host["moments"] if "fault" in rule and not rule.get("joins")]
     moments = [
         rule
         for rule in guest["moments"]
@@ -81,10 +81,16 @@ def _hosting_overrides(host: JsonObject, guest: JsonObject) -> JsonObject:
         if "item" not in rule and "{client:" not in str(rule["say"])
     ]
     machine = {key: host["roles"]["machine"][key] for key in ("name", "group")}
-    roles = {name: role | machine for name, role in guest["roles"].items() if not role.get("merge")}
+    roles = {
+        name: role | machine | {"details": role.get("details", {}) | host["roles"]["machine"]["details"]}
+        for name, role in guest["roles"].items()
+        if not role.get("merge")
+    }
+    notes = [entry for entry in host["legend"] if "if" in entry]
     places = [place for place in guest["places"] if "of" in place]
     return {
-        **{key: guest[key] for key in ("kind", "arrange", "intro", "legend") if key in guest},
+        **{key: guest[key] for key in ("kind", "arrange", "intro") if key in guest},
+        "legend": notes + guest["legend"] if "legend" in guest else host["legend"],
         **{key: guest.get(key, {}) | host.get(key, {}) for key in ("messages", "items", "events")},
         "roles": host["roles"] | roles,
         "places": places + host["places"],

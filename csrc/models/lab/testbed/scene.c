@@ -1,4 +1,5 @@
-/* What the test bed adds to the scene of its store: sites, requests, and the load of each machine. */
+/* What the test bed adds to the scene of its store: sites, requests, and the load of each machine.
+ * With shards, only the first group records, and its servers are drawn on their machines. */
 #include "engine/scene/hosting.h"
 #include "engine/scene/recording.h"
 #include "models/lab/testbed/internal.h"
@@ -15,24 +16,54 @@ int dlab_testbed_scene_open(testbed *bed)
 {
     dlab_scene *scene = bed->ctx->scene;
     dlab_scene_gather(scene, bed->design.sites.groups);
+    const dlab_estate *estate = &bed->shards.estate;
+    if (estate->is_shared) dlab_scene_place(scene, estate->tenants[0].machine_of, estate->tenants[0].count);
     const double failure_timeout = dlab_testbed_design_traits(&bed->design).failure_timeout;
     if (isfinite(failure_timeout)) dlab_scene_await_failover(scene, failure_timeout);
     dlab_scene_outcome(scene, "param.hosted", 0, dlab_setup_model(bed->design.fitted)->name);
     return dlab_scene_parameters(scene, bed->design.fitted, bed->ctx);
 }
 
+static bool has_many_leaders(const testbed *bed)
+{
+    return bed->shards.count > 1 && dlab_tenancy_has_leaders(&bed->shards.estate.tenants[0]);
+}
+
+/* Show how many groups each machine leads. */
+static void show_leads(const testbed *bed, int64_t now)
+{
+    dlab_scene *scene = bed->ctx->scene;
+    uint32_t leads[DLAB_ESTATE_MACHINES_MAX];
+    if (!has_many_leaders(bed)) return;
+    dlab_estate_count_leads(&bed->shards.estate, leads);
+    uint32_t most = 1;
+    for (uint32_t node = 0; node < bed->params->nodes; node++) {
+        dlab_scene_value(scene, now, dlab_scene_machine(scene, node), "shards_led", leads[node]);
+        if (leads[node] > most) most = leads[node];
+    }
+    dlab_scene_value(scene, now, DLAB_NOBODY, "most_led", most);
+}
+
 void dlab_testbed_show_sites(const testbed *bed)
 {
     dlab_scene *scene = bed->ctx->scene;
     const dlab_sites *map = &bed->design.sites;
+    const dlab_estate *estate = &bed->shards.estate;
+    const char *role = estate->is_shared ? "bystander" : "machine";
     for (uint32_t node = 0; node < bed->params->nodes; node++) {
-        dlab_scene_actor(scene, node, node, "machine"); /* unless the store has declared it */
+        const uint32_t machine = dlab_scene_machine(scene, node);
+        dlab_scene_actor(scene, machine, machine, "%s", role); /* unless the store has declared it */
+        if (estate->is_shared && estate->tenants[0].replica_on[node] != DLAB_NO_REPLICA)
+            dlab_scene_value(scene, 0, machine, "replica_number", estate->tenants[0].replica_on[node]);
         if (map->count > 0)
-            dlab_scene_state(scene, 0, node, "site=%s", dlab_site_name(map, dlab_site_of_server(map, node)));
+            dlab_scene_state(scene, 0, machine, "site=%s",
+                             dlab_site_name(map, dlab_site_of_server(map, node)));
     }
     for (uint32_t group = 0; group < map->groups; group++)
         dlab_scene_actor(scene, DLAB_FIRST_GROUP_ACTOR + group, DLAB_NOBODY, "clients%s%s",
                          map->count > 0 ? " site=" : "", dlab_site_name(map, dlab_site_of_group(map, group)));
+    if (has_many_leaders(bed)) dlab_scene_outcome(scene, "param.shards_led", bed->shards.count, NULL);
+    show_leads(bed, 0);
 }
 
 /* Show the busiest resource of each machine since the last call. */
@@ -42,10 +73,12 @@ static void show_usage(testbed *bed, int64_t now)
     dlab_testbed_read_totals(bed, now, &reading);
     for (uint32_t node = 0; node < reading.machines; node++) {
         const bed_bottleneck busiest = dlab_testbed_busiest_of_machine(&bed->shown_reading, &reading, node);
-        dlab_scene_state(bed->ctx->scene, now, node, "busiest=%s",
+        const uint32_t machine = dlab_scene_machine(bed->ctx->scene, node);
+        dlab_scene_state(bed->ctx->scene, now, machine, "busiest=%s",
                          dlab_testbed_bottlenecks[busiest.resource]);
-        dlab_scene_value(bed->ctx->scene, now, node, "utilisation", busiest.utilisation);
+        dlab_scene_value(bed->ctx->scene, now, machine, "utilisation", busiest.utilisation);
     }
+    show_leads(bed, now);
     bed->shown_reading = reading;
 }
 

@@ -149,6 +149,18 @@ export class Run {
     if (design.noun) actor.fields.noun = textOf(design.noun, get);
   }
 
+  /**
+   * Return the actor that a number in a text means. The servers of a shard name each other by their numbers
+   * within the shard, but are drawn as their machines.
+   * @param {number} number
+   */
+  actorNamedBy(number) {
+    if (!this.stateNames.has("replica_number")) return this.actors.get(number);
+    return [...this.actors.values()].find(
+      (actor) => this.stateOf(this.history(actor.number, "replica_number")[0]) === number,
+    );
+  }
+
   /** @param {number} text */
   description(text) {
     this.descriptions[text] ??= describe(this.recording.texts[text]);
@@ -337,7 +349,7 @@ export class Run {
       case "result.":
         return this.result[rest] ?? undefined;
       case "actors.":
-        return this.actors.get(Number(rest))?.name;
+        return this.actorNamedBy(Number(rest))?.name;
       case "count.":
         return this.count(rest, -1, time);
       case "time":
