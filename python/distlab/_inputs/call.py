@@ -103,6 +103,10 @@ def _make_plan(model: Model, settings: _design.Settings, check: bool, exact: boo
         from distlab._inputs.parts.adopted import adopt_chosen
 
         adopt_chosen(model, rows, pool, dotted.parameters(model, chosen))
+    if model._designs:
+        from distlab._inputs.parts.design_models import with_shards_of
+
+        model = with_shards_of(model, rows)
     bug = None
     if asked := os.environ.get("DISTLAB_MUTANT"):
         from distlab._inputs.mutant import plant

@@ -30,6 +30,7 @@ if TYPE_CHECKING:
 MEAN = ".mean"
 DESIGN = "model"  # the parameter of a test bed that holds its store
 COMPONENTS, COMPONENT_ROWS = "components", "component_rows"  # outputs: components' metrics and tables
+SHARD = "shard"  # the column that the tables of a design gain on a test bed with shards
 COUNTERS = "policy_counters"
 # The name (DLAB_POLICY_DRAWS in C) of a row in the table COUNTERS that does not become a result column.
 DRAWS = "(draws)"
@@ -433,7 +434,7 @@ def named_by(model: Model, output: TableSchema) -> Field | None:
 
 def names_its_rows(model: Model, output: TableSchema) -> bool:
     """Return whether the rows of an output table carry their own names, as the sites of a test bed do."""
-    return model._hosts_design and any(column.type == "name" for column in output.columns)
+    return model._hosts_design and any(column.name == column.type == "name" for column in output.columns)
 
 
 def results_of(output: TableSchema) -> dict[str, Column]:
@@ -487,6 +488,12 @@ def _resolve_plain_result(model: Model, name: str) -> Result:
         }
         if column_by_output:
             return Result(tuple(column_by_output), row, next(iter(column_by_output.values())))
+    for output in outputs:
+        if any(column.name == key for column in output.columns[1:]):
+            raise _core.UnknownNameError(
+                f"{name}: {key} is no quantity, so it has no mean; see table({output.name!r}) of a run, or "
+                f"frame({output.name!r}) of a sweep that keeps it"
+            )
     valid_names = [name for output in outputs for name in results_of(output)]
     raise unknown(f"{row}: column", key, [*valid_names, *model.counters], METRICS)
 

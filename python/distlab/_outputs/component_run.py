@@ -68,7 +68,9 @@ class _Component:
         metrics = named.as_metrics(model, model.metrics, rows, np.zeros(len(rows), np.int64), 1)
         table_names = {f"{name}.{table}": table for table in model.outputs.names}
         tables = {
-            table_names[table]: lines for table, lines in graph_run.tables.items() if table in table_names
+            table_names[table]: lines
+            for table, lines in graph_run.tables.items()
+            if table in table_names and graph_run.model.outputs[table].core_dtype is None
         }
         prefix = f"{name}."
         counts = {
@@ -138,6 +140,9 @@ class _Component:
         from distlab._outputs.block import parse_keep
 
         names = [f"{self._name}.{name}" for name in parse_keep(self.model, keep, bool(trace))]
+        outputs = self._whole.model.outputs
+        for name in (name for name in names if name in outputs and outputs[name].core_dtype is not None):
+            raise ValueError(f"each shard has rows of its own in {name}: use table({name!r}) of the whole run")
         replayed = self._whole.replay(keep=[dotted.COMPONENTS, *names], trace=trace, **limits)
         return replayed.component(self._name)
 

@@ -78,14 +78,28 @@ def decoded(
     points = runs // (run_count // len(rows))
     service = find_service_numbers(model, name.rpartition(".")[0], rows, pool)[points]
     table_number = _find_table_numbers(model, name, rows, pool)[points]
-    is_selected = (pieces["service"] == service) & (pieces["table"] == table_number)
-    lines, starts = _join_pieces(pieces, runs, is_selected & ~pieces["cells"], run_count, output.dtype)
-    buckets, bases = _join_pieces(pieces, runs, is_selected & pieces["cells"], run_count, np.dtype(np.uint64))
+    is_selected = pieces["table"] == table_number
+    # Each shard of a run has rows and cells of its own, and the core gives its number as `service`.
+    shards = 1
+    if output.core_dtype is None:
+        is_selected &= pieces["service"] == service
+    else:
+        shards = int(pieces["service"].max(initial=0)) + 1
+        runs = runs * shards + pieces["service"]
+    count = run_count * shards
+    core_dtype = output.dtype if output.core_dtype is None else output.core_dtype
+    lines, starts = _join_pieces(pieces, runs, is_selected & ~pieces["cells"], count, core_dtype)
+    buckets, bases = _join_pieces(pieces, runs, is_selected & pieces["cells"], count, np.dtype(np.uint64))
     for column in (column for column in output.columns if column.type == "histogram"):
         histograms = lines[column.name]
         shift = np.repeat(bases[:-1], np.diff(starts).astype(np.intp))
         histograms["at"] += np.where(histograms["used"] > 0, shift, np.uint64(0))
-    return (lines, starts), buckets
+    if output.core_dtype is None:
+        return (lines, starts), buckets
+    sharded = np.zeros(len(lines), output.dtype)
+    sharded[list(core_dtype.names or ())] = lines
+    sharded[dotted.SHARD] = np.repeat(np.arange(count) % shards, np.diff(starts).astype(np.intp))
+    return (sharded, starts[::shards].copy()), buckets
 
 
 def _join_pieces(

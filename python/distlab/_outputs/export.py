@@ -297,8 +297,9 @@ def _output_frame(sweep, output):
     about = {column.name: column for column in sweep.model.outputs[output].columns}
     if output in sweep.tables:
         point, columns = sweep.tables[output]["point"], named.flat_table(sweep, output)
-        if dotted.names_its_rows(sweep.model, sweep.model.outputs[output]):
-            columns["name"] = np.char.decode(columns["name"])
+        for name in columns if sweep.model._hosts_design else ():
+            if name in about and about[name].type == "name":
+                columns[name] = np.char.decode(columns[name])
     else:
         series = sweep.data.series[output]
         times, rows = len(series["time"]), sweep.points * sweep.reps

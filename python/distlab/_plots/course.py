@@ -11,7 +11,7 @@ from distlab._base.aliases import Axes
 from distlab._base.style import Picture
 from distlab._outputs.results import Sweep
 from distlab._outputs.run import Run
-from distlab._plots import faults, marks, mean_course, readings, terms, whole_run
+from distlab._plots import faults, marks, mean_course, readings, shards, terms, whole_run
 from distlab._plots.request import Request
 from distlab._plots.series import Series
 from distlab._plots.stack import Stack
@@ -50,6 +50,8 @@ def overview(result: Run | Sweep, request: Request) -> Picture | Axes | None:
     """Draw the default picture of a run or a single point. Return None if the usual chart should be drawn."""
     if request.x not in (None, "time") or request.kind is not None or request._upright:
         return None
+    if isinstance(result, Run) and shards.is_meant(result, request):
+        return shards.plot(result, request)
     if request.ax is None and terms.series_of(result.model) and readings.can_repeat(result):
         try:
             stack = Stack(result)

@@ -35,7 +35,8 @@ def plot_run(
     request.refuse("a plot with tail=True" if what is None else f"a plot of {what!r}", "y")
     histograms = whole_run.histograms(run)
     name = what if what in histograms else run.model._output_name(what)
-    if name in (None, *histograms, *run.series) and (tail or request.x is None):
+    whole_series = [series for series in run.series if len(run.model.outputs[series].key_columns) < 2]
+    if name in (None, *histograms, *whole_series) and (tail or request.x is None):
         return with_guess.draw(lambda one: whole_run.plot(run, name, one, tail), request, borrow=False)
     if tail or not (isinstance(what, str) and (request.x or course.has(run, what))):
         have = histograms if tail else [*histograms, *terms.series_of(run.model)]

@@ -75,7 +75,7 @@ class Diagram:
         nodes = str(len(trace.nodes))
         if ALL_NODES in trace.about:
             nodes = f"the first {NODES_SHOWN} of {trace.about[ALL_NODES]}"
-        text = f"{trace.model}: {nodes} nodes, {_count(self.shown)} {messages}"
+        text = f"{trace._title}: {nodes} nodes, {_count(self.shown)} {messages}"
         if self.shown < self.total:
             span = trace._steps_between(self.low, self.high) or _span(self.low, self.high)
             text += f" of {_count(self.total)}, {span}"

@@ -96,7 +96,7 @@ def to_shiviz(trace: Trace, path: str | os.PathLike[str]) -> str:
 def to_perfetto(trace: Trace, path: str | os.PathLike[str]) -> str:
     """See Trace.to_perfetto."""
     events = [*_threads(trace), *_slices(trace), *_stretches(trace)]
-    other = {"model": trace.model} | {k: trace.about.get(k) for k in ("parameters", "seed", "recipe")}
+    other = {"model": trace._title} | {k: trace.about.get(k) for k in ("parameters", "seed", "recipe")}
     text = json.dumps(
         {"traceEvents": events, "displayTimeUnit": "ms", "otherData": other}, ensure_ascii=False
     )

@@ -82,7 +82,8 @@ def plot_trace(
         ax.set_xticks([time / one for time in ticks], list(ticks.values()))
     ax.set_ylabel("Node")
     _legend(ax)
-    return finish(figure, ax, "", f"space-time diagram of {trace.model}: {lanes} nodes, {count} messages")
+    caption = f"space-time diagram of {trace._title}: {lanes} nodes, {count} messages"
+    return finish(figure, ax, trace._title if "part" in trace.about else "", caption)
 
 
 def _stretches(

@@ -16,7 +16,7 @@ from distlab._base.aliases import Array
 from distlab._inputs import params, phrase, setup_text
 from distlab._inputs.model import Model, find
 from distlab._inputs.parts import cells, components
-from distlab._inputs.parts.design_models import model_name, read_texts
+from distlab._inputs.parts.design_models import count_shards, model_name, read_texts
 
 NOT_SHARED = ("bug", "interval")  # a test bed and its design each have their own
 COMPONENT_GROUP = "Components"  # the parameters of a graph that describe its components' load
@@ -27,14 +27,21 @@ def adopt_chosen(host: Model, rows: Array, pool: params.Pool, chosen: Collection
     points = rows.reshape(-1)
     for text, has_text in _list_inner_texts(host, points, pool):
         for name, value in _list_shared_values(host, text):
-            if name in chosen:
-                continue
-            holder = np.zeros((), points.dtype)
-            with contextlib.suppress(ValueError):  # the core then says that the host cannot follow
-                params.put(
-                    host, holder, host.field(name), params.convert(host, host.field(name), value), pool
-                )
-                points[name][has_text] = holder[name]
+            for target, is_meant in _list_targets(host, name, points, has_text):
+                if target in chosen:
+                    continue
+                field, holder = host.field(target), np.zeros((), points.dtype)
+                with contextlib.suppress(ValueError):  # the core then says that the host cannot follow
+                    params.put(host, holder, field, params.convert(host, field, value), pool)
+                    points[target][is_meant] = holder[target]
+
+
+def _list_targets(host: Model, name: str, points: Array, has_text: Array) -> list[tuple[str, Array]]:
+    """Return the host's parameters that take an inner model's value, each with a mask of its points."""
+    if name != "nodes" or not host._hosts_design:
+        return [(name, has_text)]
+    has_shards = count_shards(points) > 0  # then a design runs on the machines of one group
+    return [("nodes", has_text & ~has_shards), ("group_size", has_text & has_shards)]
 
 
 def _list_inner_texts(host: Model, points: Array, pool: params.Pool) -> Iterator[tuple[str, Array]]:

@@ -74,16 +74,40 @@ def add_inner_results(host: Described, inner_models: Mapping[str, Sequence[Descr
             first, *others = list_owners(models, table)
             output = first.outputs[table]
             if all(_describe_layout(other.outputs[table]) == _describe_layout(output) for other in others):
-                outputs.append(output | {"name": f"{row}.{table}", "of": (first.name, table)})
+                output = output | {"name": f"{row}.{table}", "of": (first.name, table)}
+                outputs.append(_add_shard(output) if host._has_shards and table != "trace" else output)
         if len(models) == 1:
             host._roles |= {f"{row}.{role}": f"{row}.{name}" for role, name in models[0]._roles.items()}
     host.outputs = Fields(outputs)
 
 
-def with_inner_names(host: Described, names: Mapping[str, Sequence[str]], find: Find) -> Described:
+def _add_shard(output: TableSchema) -> TableSchema:
+    """Return the description of a design's table with the last column `shard`, which is a key of a series."""
+    doc = "Number of the shard. Its servers and keys have numbers of their own, from 0."
+    column = Field(name=dotted.SHARD, type="int", doc=doc, min=0, max=np.inf)
+    old = output.dtype
+    names = old.names or ()
+    dtype = np.dtype(
+        {
+            "names": [*names, column.name],
+            "formats": [*(old[name] for name in names), np.int64],
+            "offsets": [*((old.fields or {})[name][1] for name in names), old.itemsize],
+        }
+    )
+    return output | {
+        "columns": [*output.columns, column],
+        "keys": [*output.key_columns, column.name],
+        "dtype": dtype,
+        "core_dtype": old,
+    }
+
+
+def with_inner_names(
+    host: Described, names: Mapping[str, Sequence[str]], has_shards: bool, find: Find
+) -> Described:
     """Return a copy of a Model with the output tables of these inner models, which some rows may not use."""
     copy = object.__new__(type(host))
-    vars(copy).update(vars(host))
+    vars(copy).update(vars(host), _has_shards=has_shards)
     add_inner_results(copy, {row: [find(name) for name in models] for row, models in names.items()})
     return copy
 

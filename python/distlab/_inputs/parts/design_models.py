@@ -49,23 +49,36 @@ def _list_withheld(bed: Model, design: Model) -> set[str]:
 
 
 @lru_cache(maxsize=256)
-def _copy_with(bed: Model, designs: tuple[Model, ...], node_designs: tuple[str, ...]) -> Model:
+def _copy_with(bed: Model, designs: tuple[Model, ...], node_designs: tuple[str, ...], has_shards: bool) -> Model:
     copy = object.__new__(type(bed))
-    vars(copy).update(vars(bed), _designs=designs, _node_designs=node_designs)
+    vars(copy).update(vars(bed), _designs=designs, _node_designs=node_designs, _has_shards=has_shards)
     copy._withheld = {design.name: _list_withheld(bed, design) for design in designs}
     add_inner_results(copy, {DESIGN: designs} if designs else {})
     return copy
 
 
-def with_texts(bed: Model, texts: Iterable[str], find: Find) -> Model:
-    """Return the test bed's Model for these designs.
+def with_texts(bed: Model, texts: Iterable[str], has_shards: bool, find: Find) -> Model:
+    """Return the test bed's Model for these designs, and for points of which some have shards or none has.
 
     Unknown model names are skipped; the core reports them.
     """
     texts = list(dict.fromkeys(texts))
     names = dict.fromkeys(map(model_name, texts))
     models = tuple(find(name) for name in names if name in (*_core.models(), _core.HOSTED_STORE))
-    return _copy_with(find(bed.name), models, tuple(filter(is_node_design, texts)))
+    return _copy_with(find(bed.name), models, tuple(filter(is_node_design, texts)), has_shards)
+
+
+def count_shards(rows: Records) -> Array:
+    """Return the number of shards at each point of a test bed; 0 where it has none."""
+    return np.reshape(rows["shards"] if "shards" in (rows.dtype.names or ()) else np.zeros(rows.shape, int), -1)
+
+
+def with_shards_of(bed: Model, rows: Records) -> Model:
+    """Return the test bed whose designs' tables have the column `shard` if any of these points has shards."""
+    has_shards = bool(count_shards(rows).any())
+    if has_shards == bed._has_shards:
+        return bed
+    return _copy_with(bed, bed._designs, bed._node_designs, has_shards)
 
 
 def list_models(bed: Model, find: Find) -> Sequence[Model]:

@@ -200,7 +200,7 @@ def of_call(bed: Model, arguments: Iterable[Mapping[str, object]]) -> Model:
     texts = list(_list_design_texts(arguments))
     if not texts and not bed._designs:
         texts = [bed.field(DESIGN).default]
-    return with_texts(bed, texts, find) if texts else bed
+    return with_texts(bed, texts, bed._has_shards, find) if texts else bed
 
 
 def convert_dict(given: dict[str, Any]) -> dict[str, Any]:
