@@ -3,6 +3,8 @@
 import numpy as np
 import pytest
 
+import distlab as dl
+from distlab.exercises.paxos import Paxos
 from manual_pages import DOCS, blocks, run_page
 
 pytestmark = pytest.mark.filterwarnings("error::distlab.DistlabWarning")
@@ -23,9 +25,31 @@ def check_capacities(scope):
     assert 440 < capacities[3] < 500
     latencies = scope["race"]["latency_p99"]
     assert (latencies[:, -1] > 4 * latencies[:, 0]).all()
-    inputs = 1000 * (1 - TIMERS)
-    assert scope["sizes"]["throughput"] == pytest.approx(inputs / np.array([3, 5, 9]), rel=0.01)
-    assert scope["quorums"]["throughput"] == pytest.approx(inputs / np.array([5, 4, 3, 2]), rel=0.01)
+
+
+class Flexible(Paxos):
+    """Asks only `quorum` acceptors in phase 2, and so needs more of them in phase 1."""
+
+    def is_phase_1_quorum(self, acceptors):
+        return len(acceptors) > len(self.node_ids) - self.params.quorum
+
+    def is_phase_2_quorum(self, acceptors):
+        return len(acceptors) >= self.params.quorum
+
+    def send_accepts(self, slot):
+        command, _ = self.proposals[slot]
+        for peer in self.random.sample(self.peers, self.params.quorum - 1):
+            self.send(peer, "accept", n=self.promised, slot=slot, command=command)
+
+
+def check_quorums(scope):
+    """The leader receives one message for each acceptor that it asks."""
+    inputs, busy = 1000 * (1 - TIMERS), scope["busy"]
+    sizes = dl.sweep("lab.testbed", model=Paxos, nodes=[3, 5, 9], clients=20, **busy)
+    assert sizes["throughput"] == pytest.approx(inputs / np.array([3, 5, 9]), rel=0.01)
+    designs = [dl.setup(Flexible, quorum=quorum) for quorum in (5, 4, 3, 2)]
+    quorums = dl.sweep("lab.testbed", model=designs, nodes=8, clients=20, **busy)
+    assert quorums["throughput"] == pytest.approx(inputs / np.array([5, 4, 3, 2]), rel=0.01)
 
 
 def check_sites(scope):
@@ -61,6 +85,7 @@ def check_failures(scope):
 def test_the_experiments_give_the_expected_figures(capsys):
     scope = run_page("classic_protocols.md", capsys)
     check_capacities(scope)
+    check_quorums(scope)
     check_sites(scope)
     check_chain(scope)
     check_failures(scope)

@@ -82,6 +82,17 @@ def check_the_causes(cut):
         assert eval(row.split("`")[1], {"cut": cut}) is not None
 
 
+def check_the_shards(capacity):
+    """A store is full when its busiest machine gets 1000 reads a second."""
+    even, skewed, crashed = (sweep["throughput"] for sweep in capacity.values())
+    assert even == pytest.approx([1000, 3000, 6000, 6000], rel=0.04)
+    popularity = 1 / np.arange(1, 1201)
+    busiest = np.array([popularity[::machines].sum() for machines in (1, 3, 6, 6)]) / popularity.sum()
+    assert skewed == pytest.approx(1000 / busiest, rel=0.05)
+    # A survivor leads two of six groups, or at most seven of thirty.
+    assert crashed[2] == pytest.approx(3000, rel=0.05) and 0.95 * 1000 * 30 / 7 < crashed[3] < 5000
+
+
 def test_the_fastest_design_loses_writes(capsys):
     from distlab import cli
 
@@ -99,6 +110,7 @@ def test_the_fastest_design_loses_writes(capsys):
     inputs_per_write = np.array([[3, 5, 7, 9], [2, 3, 4, 5], [2, 2, 2, 2]])
     capacities = np.array([sweep["throughput"] for sweep in scope["leaders"].values()])
     assert capacities == pytest.approx(1 / (inputs_per_write * 200e-6), rel=0.05)
+    check_the_shards(scope["capacity"])
     (command,) = commands("which_design.md")
     assert cli.main(command) == 0
 
