@@ -78,9 +78,9 @@ def shows_a_node(lesson: dict) -> bool:
 
 
 def test_the_counts_are_those_of_the_plan():
-    """153 lessons in 18 chapters; a lesson dropped by a careless edit must not go unnoticed."""
+    """154 lessons in 18 chapters; a lesson dropped by a careless edit must not go unnoticed."""
     assert set(Counter(lesson["size"] for lesson in LESSONS)) == {"flagship", "standard", "card"}
-    assert len(BY_ID) == len(LESSONS) == 153
+    assert len(BY_ID) == len(LESSONS) == 154
     assert [chapter["number"] for chapter in CHAPTERS] == list(range(18))
     assert len(MODELS) == sum(map(len, CURRICULUM["catalogue"].values())) == 65
     assert len(CURRICULUM["catalogue"]) == 15
