@@ -167,7 +167,8 @@ __attribute__((noinline)) void dlab_raft_persist_group(raft *r)
     const dlab_raft_live *v = r->live;
     const double bytes = (v->dirty_to + 1 - v->dirty_from) * (r->p->command_bytes + RAFT_RECORD_HEADER);
     const bool fills_fsync = r->c->fsync_bytes > 0 && bytes >= r->c->fsync_bytes;
-    if (v->pending_groups == 0 || (fills_fsync && v->pending_groups < DLAB_DISK_WRITES_MAX / 2))
+    const bool need_not_wait = fills_fsync || r->out->write_is_queued;
+    if (v->pending_groups == 0 || (need_not_wait && v->pending_groups < DLAB_DISK_WRITES_MAX / 2))
         dlab_raft_persist(r);
 }
 

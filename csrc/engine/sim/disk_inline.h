@@ -25,6 +25,14 @@ static inline dlab_sectors dlab_disk_sectors(const dlab_disk *d, size_t offset, 
 int dlab_disk_put_sized(dlab_disk *d, int64_t now, uint32_t offset, const void *bytes, uint32_t length,
                         uint32_t weight, uint64_t ticket, int64_t *done, dlab_ctx *ctx);
 
+/* Does the disk's last write wait for an fsync of a shared log that has not begun yet? */
+static inline bool dlab_disk_is_queued(const dlab_disk *d, int64_t now)
+{
+    const dlab_fsync_queue *queue = d->shared_queue;
+    return queue != NULL && queue->batch_until != 0 && now < queue->busy_until &&
+           d->last_fsync == queue->fsyncs;
+}
+
 /* Sync a file other than the log, and return the time at which that ends. */
 int64_t dlab_disk_sync_other_file(dlab_disk *d, int64_t now);
 

@@ -48,8 +48,8 @@ static int install_server(dlab_world *world, uint32_t server)
     if (tenancy == NULL) return DLAB_OK;
     const dlab_estate *estate = tenancy->estate;
     if (estate->fsync_sharing == DLAB_FSYNCS_IN_TURN) disk->device_free_at = &state->hardware->device_free_at;
-    if (estate->fsync_sharing == DLAB_FSYNCS_ONE_LOG && estate->is_shared)
-        disk->shared_queue = &state->hardware->log;
+    world->shares_logs = estate->fsync_sharing == DLAB_FSYNCS_ONE_LOG && estate->is_shared;
+    if (world->shares_logs) disk->shared_queue = &state->hardware->log;
     return DLAB_OK;
 }
 

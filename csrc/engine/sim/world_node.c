@@ -132,6 +132,8 @@ DLAB_ALWAYS_INLINE int step_with(dlab_world *w, bool instrumented, const dlab_ev
 static int handle_input(dlab_world *w, const dlab_event *event)
 {
     if (w->paths != NULL) dlab_paths_take_input(w, event);
+    if (w->shares_logs)
+        w->outputs.write_is_queued = dlab_disk_is_queued(&w->disks[event->node], w->scheduler.now);
     if (w->chooser != NULL || w->after_step != NULL || dlab_tracing(&w->trace))
         return step_with(w, true, event) ? w->ctx->err.code
                                          : dlab_world_carry(w, event->node, &w->outputs, 0);

@@ -113,7 +113,7 @@ int dlab_world_persist(dlab_world *world, uint32_t node_id, const dlab_outputs *
     *waits = world->disks != NULL && !output->async;
     if (dlab_core_check_output(world->core, node_id, output, &world->ctx->err)) return world->ctx->err.code;
     const uint64_t write = ++node->writes;
-    if (world->disks != NULL && world->disks[node_id].shared_queue != NULL)
+    if (world->shares_logs && node_id < world->fault_nodes)
         world->disks[node_id].hands_over = world->persisted_in == world->events && output->async;
     dlab_world_tell(world, DLAB_TRACE_PERSIST, 0, node_id, DLAB_NO_NODE, (uint32_t)output->ticket,
                     output->length, 0);

@@ -91,7 +91,8 @@ typedef struct dlab_outputs {
     unsigned char *bytes;
     uint32_t count, count_max, bytes_used, bytes_max;
     bool overflow;
-    bool counts_work;         /* the machine has workers, so dlab_execute is not ignored */
+    bool counts_work;     /* the machine has workers, so dlab_execute is not ignored */
+    bool write_is_queued; /* the node's last write waits for a shared log, so another would join its fsync */
     struct dlab_scene *scene; /* for what only the step knows, such as a reason; NULL: nobody records */
     int64_t scene_time;       /* ns of true time, for nothing but that recording */
 } dlab_outputs;

@@ -193,6 +193,7 @@ typedef struct dlab_world {
     uint64_t *held; /* lists of the messages that clogs hold back; NULL: there never was one */
     struct dlab_machines *machines; /* what the servers have used; NULL: nothing costs */
     bool has_cards;                 /* the servers have a limit of bandwidth */
+    bool shares_logs;               /* their fsyncs also commit the writes of other worlds */
     uint64_t persisted_in;          /* `events` when a node last handled the end of a write */
     struct dlab_paths *paths;       /* what replies have waited for; NULL: nobody asks */
     /* Called with the setup's `arg` after each step of a node, whose outputs are still in `outputs`. It must

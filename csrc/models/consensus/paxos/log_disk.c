@@ -77,13 +77,16 @@ static void write_batch(const log_step_context *step)
 static bool has_writes(const log_batch *batch) { return batch->last != 0 || batch->snapshot_bytes > 0; }
 
 /* Should the gathered votes be written now, behind the write in progress? Only if they fill at least half an
- * fsync. The two batches must not share a slot, because a mark does not say which write it waits for. */
+ * fsync, or can still join that write's. The two batches must not share a slot, because a mark does not say
+ * which write it waits for. */
 static bool extends_write(const log_step_context *step)
 {
     const log_batch *gathering = &step->voter->gathering;
     const log_batch *writing = &step->voter->writing;
-    return 2 * gathering->vote_bytes >= step->group->fsync_bytes && writing->last != 0 &&
-           gathering->first > writing->last && gathering->last < writing->first + step->group->window;
+    const bool need_not_wait =
+        2 * gathering->vote_bytes >= step->group->fsync_bytes || step->out->write_is_queued;
+    return need_not_wait && writing->last != 0 && gathering->first > writing->last &&
+           gathering->last < writing->first + step->group->window;
 }
 
 /* Keep a poll until the write in progress ends. A later poll of the same ballot does not replace it, or a

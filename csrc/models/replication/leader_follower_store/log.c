@@ -45,7 +45,7 @@ void dlab_leader_follower_store_persist_groups(const step_context *step)
     if (live->syncing < live->flushed) live->syncing = live->flushed;
     while (live->syncing < live->written && live->syncing - live->flushed < QUEUED_GROUPS * group) {
         const bool is_full = live->written - live->syncing >= group;
-        if (!is_full && live->syncing > live->flushed) break;
+        if (!is_full && live->syncing > live->flushed && !step->out->write_is_queued) break;
         const uint32_t last = is_full ? live->syncing + group : live->written;
         dlab_leader_follower_store_persist(step, live->syncing + 1, last, last);
         live->syncing = last;
