@@ -45,11 +45,15 @@ def has_closed_loop(sweep: Sweep) -> bool:
 
 
 def choose_x(sweep: Sweep, request: Request) -> Request:
-    """Return the request with x set to time or throughput, if the caller has left that choice open."""
+    """Return the request with an axis set to time or throughput, if the caller has left that choice open."""
     if request.x or request.y or request.kind or request.guess or request.real or request.levels:
         return request
     if request._may_repeat and _suits_course(sweep, request):
         return replace(request, x="time")
+    # With a fixed number of clients, latency only mirrors the throughput, which shards are meant to raise.
+    is_saturating = sweep.model._has_shards and has_closed_loop(sweep) and not find_load_dim(sweep)
+    if is_saturating and sweep.dims and not failures.of_result(sweep):
+        return replace(request, y=THROUGHPUT)
     return request if find_load_dim(sweep) in (None, request.hue) else replace(request, x=THROUGHPUT)
 
 

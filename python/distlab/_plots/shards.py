@@ -100,7 +100,7 @@ def _draw_shards(ax: Axes, shards: Array, has_leaders: bool, is_log: bool) -> No
     if is_log:
         ax.set_yscale("log")
     else:
-        ax.set_ylim(bottom=0)
+        ax.set_ylim(0, 1.05 * offered.max() or 1)
     style.plain_ticks(ax.yaxis)
     if len(parts) > 1:
         style.legend(ax)

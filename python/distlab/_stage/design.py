@@ -72,7 +72,7 @@ def _hosting_overrides(host: JsonObject, guest: JsonObject) -> JsonObject:
     The guest's design draws the protocol. The host keeps its charts, its clients, its closing captions, the
     captions of the faults that it has rules for, and the entries of its legend that have a condition.
     """
-    own_faults = [rule["fault"] for rule in host["moments"] if "fault" in rule and not rule.get("joins")]
+    own_faults = [rule["fault"] for rule in host["moments"] if "fault" in rule]
     moments = [
         rule
         for rule in guest["moments"]

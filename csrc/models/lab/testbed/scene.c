@@ -36,12 +36,8 @@ static void show_leads(const testbed *bed, int64_t now)
     uint32_t leads[DLAB_ESTATE_MACHINES_MAX];
     if (!has_many_leaders(bed)) return;
     dlab_estate_count_leads(&bed->shards.estate, leads);
-    uint32_t most = 1;
-    for (uint32_t node = 0; node < bed->params->nodes; node++) {
+    for (uint32_t node = 0; node < bed->params->nodes; node++)
         dlab_scene_value(scene, now, dlab_scene_machine(scene, node), "shards_led", leads[node]);
-        if (leads[node] > most) most = leads[node];
-    }
-    dlab_scene_value(scene, now, DLAB_NOBODY, "most_led", most);
 }
 
 void dlab_testbed_show_sites(const testbed *bed)
@@ -62,7 +58,7 @@ void dlab_testbed_show_sites(const testbed *bed)
     for (uint32_t group = 0; group < map->groups; group++)
         dlab_scene_actor(scene, DLAB_FIRST_GROUP_ACTOR + group, DLAB_NOBODY, "clients%s%s",
                          map->count > 0 ? " site=" : "", dlab_site_name(map, dlab_site_of_group(map, group)));
-    if (has_many_leaders(bed)) dlab_scene_outcome(scene, "param.shards_led", bed->shards.count, NULL);
+    if (has_many_leaders(bed)) dlab_scene_outcome(scene, "param.shows_leaders", 1, NULL);
     show_leads(bed, 0);
 }
 
