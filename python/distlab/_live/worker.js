@@ -96,7 +96,9 @@ onmessage = async ({ data }) => {
     const took = performance.now() - begun;
     postMessage({ id: data.id, ...answer, took }, answer.bytes ? [answer.bytes] : []);
   } catch (error) {
-    const broken = !(error instanceof Error) || error instanceof WebAssembly.RuntimeError;
+    // A RangeError is an overflow of the browser's own stack, which also leaves the core in mid-call.
+    const broken =
+      !(error instanceof Error) || error instanceof WebAssembly.RuntimeError || error instanceof RangeError;
     const why = broken ? "The core has stopped: this needs more memory than a page has." : error.message;
     postMessage({ id: data.id, error: why, broken });
   }

@@ -142,7 +142,9 @@ class _Component:
         names = [f"{self._name}.{name}" for name in parse_keep(self.model, keep, bool(trace))]
         outputs = self._whole.model.outputs
         for name in (name for name in names if name in outputs and outputs[name].core_dtype is not None):
-            raise ValueError(f"each shard has rows of its own in {name}: use table({name!r}) of the whole run")
+            raise ValueError(
+                f"each shard has rows of its own in {name}: use table({name!r}) of the whole run"
+            )
         replayed = self._whole.replay(keep=[dotted.COMPONENTS, *names], trace=trace, **limits)
         return replayed.component(self._name)
 

@@ -13,7 +13,6 @@ from distlab._base.checks import need, one_of, short
 from distlab._base.codes import CODE, Word, find_code
 from distlab._base.files import NETCDF, write_bytes
 from distlab._base.notices import Notice
-from distlab._inputs import dotted
 from distlab._outputs import block, cells, differing, merged, named, omitted, varied, warned
 
 if TYPE_CHECKING:

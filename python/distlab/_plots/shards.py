@@ -38,7 +38,9 @@ def plot(run: Run, request: Request) -> Picture | Axes:
     request.refuse("the plot of shards and machines", "real")
     with_tables = run._with_tables(TABLES)
     shards, machines = map(with_tables.table, TABLES)
-    has_leaders = not np.isnan(machines["leads"]).all()
+    # A class of nodes could name a leader, so it has 0 instead of NaN even if it never does.
+    leads = machines["leads"]
+    has_leaders = bool((leads > 0).any() if run.model._node_designs else np.isfinite(leads).any())
     resources = [name for name in RESOURCES if (machines[name] >= USED).any()] or RESOURCES[:1]
     heights = [SHARDS, RESOURCE * max(len(resources), 2), LEADERS]
     figure, (top, middle, bottom) = style.panels((WIDTH, FRAME + sum(heights)), 3, 1, height_ratios=heights)

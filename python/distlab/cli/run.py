@@ -174,7 +174,7 @@ def _print_table(
 
     def cell(name: str, value: Any) -> object:
         if name in choices and 0 <= value < len(choices[name]):
-            return choices[name][value]
+            return choices[name][int(value)]
         return value.decode() if isinstance(value, bytes) else value
 
     rows = [[cell(name, row[name].item()) for name in head] for row in table]

@@ -49,7 +49,9 @@ def _list_withheld(bed: Model, design: Model) -> set[str]:
 
 
 @lru_cache(maxsize=256)
-def _copy_with(bed: Model, designs: tuple[Model, ...], node_designs: tuple[str, ...], has_shards: bool) -> Model:
+def _copy_with(
+    bed: Model, designs: tuple[Model, ...], node_designs: tuple[str, ...], has_shards: bool
+) -> Model:
     copy = object.__new__(type(bed))
     vars(copy).update(vars(bed), _designs=designs, _node_designs=node_designs, _has_shards=has_shards)
     copy._withheld = {design.name: _list_withheld(bed, design) for design in designs}
@@ -70,7 +72,9 @@ def with_texts(bed: Model, texts: Iterable[str], has_shards: bool, find: Find) -
 
 def count_shards(rows: Records) -> Array:
     """Return the number of shards at each point of a test bed; 0 where it has none."""
-    return np.reshape(rows["shards"] if "shards" in (rows.dtype.names or ()) else np.zeros(rows.shape, int), -1)
+    return np.reshape(
+        rows["shards"] if "shards" in (rows.dtype.names or ()) else np.zeros(rows.shape, int), -1
+    )
 
 
 def with_shards_of(bed: Model, rows: Records) -> Model:
