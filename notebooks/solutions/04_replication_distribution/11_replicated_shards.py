@@ -43,7 +43,7 @@ def claim_one_survivor():
         heir = machines["leads"].argmax()
         assert heir in (1, 2) and machines["workers"][heir] > 0.99
         assert np.allclose(np.delete(machines["workers"], [0, heir]), OWN / FULL, atol=0.1)
-        assert list(np.flatnonzero(shards["throughput"] < 1)) == [0, heir]
+        assert list(np.flatnonzero(shards["throughput"]["num"] == 0)) == [0, heir]
 
 
 def claim_many_survivors():
