@@ -83,7 +83,7 @@ def test_text_that_is_not_a_text():
 @pytest.mark.parametrize(
     "symbol, message",
     [
-        ("probe_old", "built for ABI 19.*compile it again"),
+        ("probe_old", "built for ABI 20.*compile it again"),
         ("probe_unnamed", "family.name"),
         ("probe_misnamed", "family.name"),
         ("probe_taken", "built-in"),

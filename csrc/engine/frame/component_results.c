@@ -5,6 +5,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include <distlab/component.h>
+
+#include "engine/containers/text.h"
+
 dlab_ratio dlab_metric_as_ratio(const dlab_field *metric, const void *metrics)
 {
     const void *at = (const char *)metrics + metric->offset;
@@ -13,6 +17,20 @@ dlab_ratio dlab_metric_as_ratio(const dlab_field *metric, const void *metrics)
     const double value = metric->type == DLAB_ESTIMATE ? ((const dlab_estimate *)at)->mean
                                                        : dlab_field_number(metric, metrics);
     return isnan(value) ? (dlab_ratio){ 0 } : (dlab_ratio){ value, 1 };
+}
+
+/* Counts are added up, and ratios by their parts. Of choices, flags and maxima the largest counts, so that a
+ * violation in one run shows. Other numbers become their mean. */
+static dlab_ratio merge_values(const dlab_setup *setup, const dlab_field *metric, dlab_ratio merged,
+                               dlab_ratio value)
+{
+    if (merged.den == 0 && merged.num == 0) return value;
+    const bool is_whole =
+        metric->type == DLAB_INT || metric->type == DLAB_BOOL || metric->type == DLAB_CHOICE;
+    if (!is_whole) return (dlab_ratio){ merged.num + value.num, merged.den + value.den };
+    const bool is_count = metric->type == DLAB_INT && metric->max > 1 &&
+                          !dlab_has_word(dlab_setup_model(setup)->adapter->maxima, metric->name);
+    return (dlab_ratio){ is_count ? merged.num + value.num : fmax(merged.num, value.num), 1 };
 }
 
 int dlab_component_emit_metrics(dlab_ctx *ctx, int table, const dlab_component_run *run)
@@ -29,9 +47,8 @@ int dlab_component_emit_metrics(dlab_ctx *ctx, int table, const dlab_component_r
         dlab_histogram_clear(&row.values);
         for (size_t k = 0; k <= run->further_results; k++) {
             const dlab_setup_result *result = &run->result[k];
-            const dlab_ratio value = dlab_metric_as_ratio(field, result->metrics);
-            row.value.num += value.num;
-            row.value.den += value.den;
+            row.value =
+                merge_values(run->setup, field, row.value, dlab_metric_as_ratio(field, result->metrics));
             const void *at = (const char *)result->metrics + field->offset;
             if (field->type == DLAB_HISTOGRAM) dlab_histogram_merge(&row.values, at, result->buckets);
         }

@@ -44,7 +44,7 @@ typedef struct dlab_component_run {
     int64_t service; /* its number in the host */
     const dlab_setup *setup;
     const dlab_setup_result *result;
-    size_t further_results; /* that follow it; their metrics are merged with its own, as repetitions are */
+    size_t further_results; /* that follow it; their metrics are merged with its own */
     /* Whether the host passes this metric on; NULL: it passes on all. */
     bool (*passes_on)(const dlab_setup *setup, const dlab_field *metric);
 } dlab_component_run;

@@ -401,6 +401,7 @@ static int fit(void *params_, const dlab_demand *demand, dlab_error *err)
 
 static const dlab_adapter adapter = {
     .replaced = DLAB_TRIAL_REPLACED " cas_fraction",
+    .maxima = "terms max_backlog",
     .unmeasured = DLAB_TRIAL_UNMEASURED " heal_commits cas_failures",
     .takes_reads = true,
     .fit = fit,

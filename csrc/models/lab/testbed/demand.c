@@ -104,5 +104,14 @@ dlab_testbed_share dlab_testbed_share_of(const dlab_testbed_design *design, uint
     const int64_t ample = count_connections(params, 0, design->peak_rate * part, design->sites.groups);
     const bool is_limited = params->connections > 0 || params->clients > 0;
     if (!is_limited || ample < demand->connections) demand->connections = ample;
+    if (params->clients == 0) return share;
+
+    /* All clients can come to wait at one group, but a connection for each in each group takes too much
+     * memory. Far beyond a group's share, clients can as well wait for a connection. */
+    enum { TIMES_ITS_SHARE = 8, SPARE_CONNECTIONS = 40000 };
+    const double enough =
+        TIMES_ITS_SHARE * part * (double)params->clients + SPARE_CONNECTIONS / (double)params->shards;
+    if (enough < (double)demand->connections)
+        demand->connections = count_connections(params, (int64_t)enough, 0, design->sites.groups);
     return share;
 }

@@ -244,6 +244,37 @@ static void account_for_overload(testbed *bed)
         has_limited_links(bed) ? "the bandwidth of the links" : "its windows and timers, and at connections");
 }
 
+/* The clients of a closed loop bound every backlog for which they wait. One that grows in every quarter, by
+ * a noticeable share of the time, is that of a replica which falls behind. */
+static bed_bottleneck find_growing_backlog(const testbed *bed)
+{
+    static const double NOTICEABLE_GROWTH = 0.02;
+    for (uint32_t node = 0; node < bed->quarters[0].machines; node++) {
+        for (int resource = 0; resource < DLAB_RESOURCE_COUNT; resource++) {
+            int growing = 0;
+            for (const bed_reading *start = bed->quarters; start < bed->quarters + DLAB_BACKLOG_PARTS;
+                 start++) {
+                const int64_t growth =
+                    start[1].usage[node].backlog_ns[resource] - start->usage[node].backlog_ns[resource];
+                growing += share_of_time(growth, start, start + 1) > NOTICEABLE_GROWTH;
+            }
+            if (growing == DLAB_BACKLOG_PARTS) return (bed_bottleneck){ resource + 1, (int32_t)node, 1 };
+        }
+    }
+    return (bed_bottleneck){ .resource = 0 };
+}
+
+static void account_for_growing_backlog(testbed *bed)
+{
+    const bed_bottleneck behind = find_growing_backlog(bed);
+    if (behind.resource == 0) return;
+    dlab_account_for_load(
+        bed->ctx, &(dlab_queue_load){ .subject = "clients", .utilisation = 1 },
+        "the queue for the %s of machine %d keeps growing, and clients do not wait for it: the "
+        "design cannot sustain this throughput",
+        dlab_testbed_bottlenecks[behind.resource], behind.node);
+}
+
 /* A closed loop is meant to fill a resource, and its clients wait for it. It is overloaded only if most
  * requests fail while a resource is full, in half of the quarters. */
 static void account_for_closed_overload(testbed *bed)
@@ -261,7 +292,10 @@ static void account_for_closed_overload(testbed *bed)
         succeeded += end->succeeded - start->succeeded;
         if (busiest.utilisation > fullest.utilisation) fullest = busiest;
     }
-    if (2 * full_quarters < DLAB_BACKLOG_PARTS || 2 * succeeded >= ended) return;
+    if (2 * full_quarters < DLAB_BACKLOG_PARTS || 2 * succeeded >= ended) {
+        account_for_growing_backlog(bed);
+        return;
+    }
     dlab_account_for_load(bed->ctx, &(dlab_queue_load){ .subject = "clients", .utilisation = 1 },
                           "most requests fail while the %s of machine %d is full, so throughput is not the "
                           "design's capacity: lower clients, raise timeout, or look for messages that the "

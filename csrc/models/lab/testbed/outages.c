@@ -97,9 +97,27 @@ static bool is_outage(const dlab_testbed_write_log *log, dlab_window gap, size_t
     return stalled * dlab_log(chance) < dlab_log(BY_CHANCE);
 }
 
-double dlab_testbed_unavailability(const dlab_testbed_write_log *log, dlab_ctx *ctx)
+/* Add the waits in an outage, of which `first` is the first write. In a closed loop, clients that wait for
+ * other keys send nothing, so there the whole gap counts. */
+static void add_waits(const dlab_testbed_write_log *log, dlab_window gap, size_t first,
+                      dlab_testbed_outages *outages)
 {
-    if (log->count == 0 || dlab_step(ctx, log->count / WRITES_PER_STEP)) return NAN;
+    int64_t awaited_until = gap.begin - 1;
+    for (size_t k = first; k < log->count && log->writes[k].arrived < gap.end; k++) {
+        const dlab_testbed_write *write = &log->writes[k];
+        const int64_t end = log->is_open_loop ? min_ns(write->ended, gap.end) : gap.end;
+        const bool is_measured = write->arrived >= log->from && write->arrived < log->until;
+        outages->first_writes += is_measured && write->arrived > awaited_until;
+        const int64_t begin = max_ns(max_ns(write->arrived, awaited_until), log->from);
+        outages->awaited_seconds += dlab_seconds(max_ns(min_ns(end, log->until) - begin, 0));
+        awaited_until = max_ns(awaited_until, end);
+    }
+}
+
+dlab_testbed_outages dlab_testbed_find_outages(const dlab_testbed_write_log *log, dlab_ctx *ctx)
+{
+    dlab_testbed_outages outages = { .seconds = NAN };
+    if (log->count == 0 || dlab_step(ctx, log->count / WRITES_PER_STEP)) return outages;
     int64_t total = 0;
     /* The earliest acknowledgement of write k or a later one; without any, the end of the run. */
     int64_t next_acknowledgement = log->until;
@@ -113,7 +131,10 @@ double dlab_testbed_unavailability(const dlab_testbed_write_log *log, dlab_ctx *
         if (k > 0 && (!write[-1].is_acknowledged || write[-1].ended > next_acknowledgement)) continue;
         const dlab_window gap = { max_ns(k > 0 ? write[-1].ended : 0, write->arrived), next_acknowledgement };
         const int64_t measured = min_ns(gap.end, log->until) - max_ns(gap.begin, log->from);
-        if (measured > 0 && is_outage(log, gap, k, ctx)) total += measured;
+        if (measured <= 0 || !is_outage(log, gap, k, ctx)) continue;
+        total += measured;
+        add_waits(log, gap, k, &outages);
     }
-    return dlab_seconds(total);
+    outages.seconds = dlab_seconds(total);
+    return outages;
 }

@@ -20,9 +20,20 @@ typedef struct dlab_testbed_write_log {
     int64_t from, until; /* the measured time */
     int64_t round_trip, timeout;
     int64_t first_fault; /* INT64_MAX: there was none */
+    bool is_open_loop;
 } dlab_testbed_write_log;
 
-/* The measured seconds that lie in outages; NaN without writes. An error is left in the context. */
-double dlab_testbed_unavailability(const dlab_testbed_write_log *log, dlab_ctx *ctx);
+/* The outages in the measured time. */
+typedef struct dlab_testbed_outages {
+    double seconds; /* from the first stalled write of each to the next acknowledgement; NaN without writes */
+    /* Rare writes miss the start of an outage, or all of it. Writes that arrive at random meet the time in
+     * which none waits at their usual rate. So `awaited_seconds`, plus the mean time between two writes for
+     * each of `first_writes`, estimates the true length without bias. */
+    double awaited_seconds; /* in which a write waited */
+    double first_writes;    /* that arrived while no other waited */
+} dlab_testbed_outages;
+
+/* An error is left in the context. */
+dlab_testbed_outages dlab_testbed_find_outages(const dlab_testbed_write_log *log, dlab_ctx *ctx);
 
 #endif

@@ -150,6 +150,13 @@ static int run_design(testbed *bed)
     if (dlab_testbed_emit_intervals(bed, DLAB_NEVER) || dlab_testbed_monitor_report(bed) ||
         dlab_testbed_machines_report(bed) || dlab_testbed_history_check(bed))
         return ctx->err.code;
+    if (bed->shards.count > 1 && bed->params->connections == 0) {
+        dlab_happened(
+            ctx, "connections", bed->port.waits,
+            "requests waited for a connection to their shard, so its servers had less load than the "
+            "clients offered: lower timeout or the load");
+        return ctx->err.code;
+    }
     dlab_happened(
         ctx, "connections", bed->port.waits,
         "requests waited for one of the %lld connections, so the results also depend on their number: %s",

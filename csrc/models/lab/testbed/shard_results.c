@@ -38,7 +38,7 @@ static void sort_writes(const testbed *bed, uint32_t site, dlab_testbed_write *s
         if (site == ALL_SITES || write->site == site) sorted[ends[write->shard]++] = *write;
 }
 
-static double measure_outages(testbed *bed, const dlab_testbed_write *writes, size_t count)
+static dlab_testbed_outages measure_outages(testbed *bed, const dlab_testbed_write *writes, size_t count)
 {
     const dlab_testbed_write_log log = { .writes = writes,
                                          .count = count,
@@ -46,8 +46,9 @@ static double measure_outages(testbed *bed, const dlab_testbed_write *writes, si
                                          .until = bed->port.until,
                                          .round_trip = dlab_ns(bed->design.terms.round_trip),
                                          .timeout = bed->timeout,
-                                         .first_fault = bed->first_fault };
-    return dlab_testbed_unavailability(&log, bed->ctx);
+                                         .first_fault = bed->first_fault,
+                                         .is_open_loop = bed->params->clients == 0 };
+    return dlab_testbed_find_outages(&log, bed->ctx);
 }
 
 double dlab_testbed_mean_unavailability(testbed *bed, uint32_t site)
@@ -56,23 +57,33 @@ double dlab_testbed_mean_unavailability(testbed *bed, uint32_t site)
     const uint32_t count = bed->shards.count;
     if (count == 1 && site == ALL_SITES)
         return bed->shard_rows[0].unavailability =
-                   measure_outages(bed, bed->writes.rows + 1, bed->writes.count - 1);
+                   measure_outages(bed, bed->writes.rows + 1, bed->writes.count - 1).seconds;
     if (bed->sorted_writes == NULL)
         bed->sorted_writes = dlab_alloc(ctx, bed->writes.count, sizeof *bed->sorted_writes);
     size_t *ends = dlab_alloc(ctx, count + 1, sizeof *ends);
     if (ctx->err.code != DLAB_OK) return NAN;
     sort_writes(bed, site, bed->sorted_writes, ends);
-    if (count == 1) return measure_outages(bed, bed->sorted_writes, ends[0]);
+    if (count == 1) return measure_outages(bed, bed->sorted_writes, ends[0]).seconds;
 
-    dlab_ratio mean = { 0, 0 };
+    /* A shard's writes are as much rarer than all writes as its weight in the mean is lower. So each write
+     * that begins a wait adds the mean time between all writes. */
+    dlab_ratio awaited = { 0, 0 };
+    double first_writes = 0;
     for (uint32_t shard = 0; shard < count; shard++) {
         dlab_testbed_shard *row = &bed->shard_rows[shard];
         const size_t first = shard > 0 ? ends[shard - 1] : 0;
-        const double seconds = measure_outages(bed, bed->sorted_writes + first, ends[shard] - first);
-        if (site == ALL_SITES) row->unavailability = seconds;
-        if (!isnan(seconds)) dlab_ratio_add(&mean, seconds, row->success_ratio.den);
+        const dlab_testbed_outages outages =
+            measure_outages(bed, bed->sorted_writes + first, ends[shard] - first);
+        if (site == ALL_SITES) row->unavailability = outages.seconds;
+        dlab_ratio_add(&awaited, outages.awaited_seconds, row->success_ratio.den);
+        first_writes += outages.first_writes;
     }
-    return mean.den > 0 ? mean.num / mean.den : NAN;
+    double measured_writes = 0;
+    for (size_t k = 0; k < ends[count - 1]; k++)
+        measured_writes += bed->sorted_writes[k].arrived >= bed->port.from;
+    if (measured_writes == 0) return NAN;
+    const double seconds = dlab_seconds(bed->port.until - bed->port.from);
+    return fmin(awaited.num / awaited.den + first_writes * seconds / measured_writes, seconds);
 }
 
 int dlab_testbed_emit_shards(testbed *bed)

@@ -65,8 +65,24 @@ def test_a_crash_fails_the_requests_of_the_shards_that_the_machine_led(leaders, 
         **TWELVE,
     )
     assert 1 - result.success_ratio == pytest.approx(failed, abs=0.015)
-    # Each of these shards is out from its first write after the crash, an eighth of a second later.
-    assert result.unavailability == pytest.approx(2 * failed * (4 - 0.12), rel=0.1)
+    assert result.unavailability == pytest.approx(2 * failed * 4, rel=0.1)
+
+
+@pytest.mark.parametrize("shards", [12, 100, 500])
+def test_unavailability_does_not_fall_when_the_writes_of_a_shard_get_rare(shards):
+    outage = {"faults": "kind=crash, node=each, at=4s, lasts=2s", "processing": "1us", "arrival_rate": 2000}
+    assert run(shards=shards, **outage).unavailability == pytest.approx(run(**outage).unavailability, rel=0.15)
+
+
+def test_a_closed_loop_warns_of_a_follower_that_falls_behind():
+    load = {"write_work": "1ms", "read_fraction": 0, "clients": 50, "duration": 3}
+    assert not run(**load).warnings
+    (warning,) = run(faults="kind=slow, node=2, amount=5, at=0s", **load).warnings
+    assert (warning.code, warning.subject) == ("overload", "clients")
+
+
+def test_many_clients_of_many_groups_fit_the_default_budget():
+    assert run(nodes=24, shards=1000, clients=2000, duration=0.3, warmup=0.1).success_ratio == 1
 
 
 def test_two_workers_are_an_mm2_queue():
@@ -189,6 +205,12 @@ def test_roles_in_faults_go_by_the_number_of_groups_led(target, lost_leads):
     faults = f"kind=crash, node={target}, at=2s"
     series = run(leaders="packed", faults=faults, duration=4, keep="series", **TWELVE).table("series")
     assert series["leader_changes"][-1] == lost_leads
+
+
+def test_the_counts_of_a_design_are_totals_of_its_groups():
+    result = run(leaders="packed", faults="kind=crash, node=0, at=2s", duration=4, **TWELVE)
+    assert result["model.campaigns"] >= 6
+    assert 2 <= result["model.terms"] < 6
 
 
 def test_clients_at_a_cut_off_site_reach_no_group():
