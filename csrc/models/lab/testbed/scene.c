@@ -58,7 +58,8 @@ void dlab_testbed_show_sites(const testbed *bed)
     for (uint32_t group = 0; group < map->groups; group++)
         dlab_scene_actor(scene, DLAB_FIRST_GROUP_ACTOR + group, DLAB_NOBODY, "clients%s%s",
                          map->count > 0 ? " site=" : "", dlab_site_name(map, dlab_site_of_group(map, group)));
-    if (has_many_leaders(bed)) dlab_scene_outcome(scene, "param.shows_leaders", 1, NULL);
+    if (estate->is_shared) dlab_scene_value(scene, 0, DLAB_NOBODY, "shard_count", estate->tenant_count);
+    if (has_many_leaders(bed)) dlab_scene_value(scene, 0, DLAB_NOBODY, "shows_leaders", 1);
     show_leads(bed, 0);
 }
 

@@ -86,14 +86,7 @@ def _add_shard(output: TableSchema) -> TableSchema:
     doc = "Number of the shard. Its servers and keys have numbers of their own, from 0."
     column = Field(name=dotted.SHARD, type="int", doc=doc, min=0, max=np.inf)
     old = output.dtype
-    names = old.names or ()
-    dtype = np.dtype(
-        {
-            "names": [*names, column.name],
-            "formats": [*(old[name] for name in names), np.int64],
-            "offsets": [*((old.fields or {})[name][1] for name in names), old.itemsize],
-        }
-    )
+    dtype = np.dtype([*((name, old[name]) for name in old.names or ()), (column.name, np.int64)], align=True)
     return output | {
         "columns": [*output.columns, column],
         "keys": [*output.key_columns, column.name],
