@@ -11,7 +11,7 @@ from distlab._inputs.model_rules import list_rules
 
 ALL = [name for name in dl.models().names if name != "lab.probe"]
 CLOSED_LOOP = "Each client has one operation at a time"
-ONE_LOG = "All keys share one log and one leader."
+ONE_LOG = "All keys of a group share one log and one leader."
 
 
 def list_rules_of_setup(name: str, **params: Any) -> list[str]:

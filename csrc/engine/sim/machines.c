@@ -34,7 +34,7 @@ static int install_server(dlab_world *world, uint32_t server)
 {
     const dlab_tenancy *tenancy = dlab_world_tenancy(world);
     dlab_machine_state *state = &world->machines->at[server];
-    state->hardware = tenancy != NULL ? &tenancy->estate->hardware[tenancy->machine_of[server]]
+    state->hardware = tenancy != NULL ? &tenancy->fleet->hardware[tenancy->machine_of[server]]
                                       : dlab_alloc(world->ctx, 1, sizeof *state->hardware);
     if (state->hardware == NULL) return world->ctx->err.code;
     for (int direction = 0; direction < DLAB_DIRECTIONS; direction++)
@@ -46,9 +46,9 @@ static int install_server(dlab_world *world, uint32_t server)
     const dlab_costs *costs = world->setup->costs;
     if (costs != NULL && is_limit(costs->fsync_bytes)) disk->fsync_bytes = costs->fsync_bytes;
     if (tenancy == NULL) return DLAB_OK;
-    const dlab_estate *estate = tenancy->estate;
-    if (estate->fsync_sharing == DLAB_FSYNCS_IN_TURN) disk->device_free_at = &state->hardware->device_free_at;
-    world->shares_logs = estate->fsync_sharing == DLAB_FSYNCS_ONE_LOG && estate->is_shared;
+    const dlab_fleet *fleet = tenancy->fleet;
+    if (fleet->fsync_sharing == DLAB_FSYNCS_IN_TURN) disk->device_free_at = &state->hardware->device_free_at;
+    world->shares_logs = fleet->fsync_sharing == DLAB_FSYNCS_ONE_LOG && fleet->is_shared;
     if (world->shares_logs) disk->shared_queue = &state->hardware->log;
     return DLAB_OK;
 }

@@ -188,7 +188,7 @@ int dlab_net_open_links(dlab_net *net, bool sparse)
     enum { SPARSE_ABOVE = 256, SHARED_SPARSE_ABOVE = 8 };
     dlab_ctx *ctx = net->ctx;
     const dlab_tenancy *tenancy = ctx->port != NULL ? ctx->port->tenancy : NULL;
-    const bool is_shared = tenancy != NULL && tenancy->estate->is_shared;
+    const bool is_shared = tenancy != NULL && tenancy->fleet->is_shared;
     const uint32_t sparse_above = is_shared ? SHARED_SPARSE_ABOVE : SPARSE_ABOVE;
     const bool small = net->nodes <= (sparse ? sparse_above : DLAB_LINK_TABLE_NODES_MAX);
     net->link_capacity = small ? (size_t)net->nodes * net->nodes : 2 * PAIRS_FIRST;

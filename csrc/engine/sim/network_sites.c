@@ -71,7 +71,7 @@ int dlab_net_cut_clients(dlab_net *net, uint64_t fault)
         with_servers |= UINT64_C(1) << dlab_site_of_server(sites, server);
     for (uint32_t server = 0; server < sites->servers && sites->servers < net->nodes; server++) {
         const dlab_tenancy *tenancy = net->tenancy;
-        const site_cuts cuts = tenancy != NULL ? tenancy->estate->site_cuts[tenancy->machine_of[server]]
+        const site_cuts cuts = tenancy != NULL ? tenancy->fleet->site_cuts[tenancy->machine_of[server]]
                                                : find_cuts(net, server, with_servers);
         const bool has_changed = memcmp(&cuts, &sites->cuts[server], sizeof cuts) != 0;
         uint32_t visited = sites->servers;

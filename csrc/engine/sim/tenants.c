@@ -10,17 +10,17 @@ static const dlab_sampler *open_work(const dlab_distribution *work, dlab_ctx *ct
     return sampler;
 }
 
-int dlab_estate_open(dlab_estate *estate, dlab_work_costs work, dlab_ctx *ctx)
+int dlab_fleet_open(dlab_fleet *fleet, dlab_work_costs work, dlab_ctx *ctx)
 {
-    const uint32_t machines = estate->sites->servers;
-    estate->hardware = dlab_alloc(ctx, machines, sizeof *estate->hardware);
-    estate->wires_free_at = dlab_alloc(ctx, (size_t)machines * machines, sizeof *estate->wires_free_at);
-    estate->site_cuts = dlab_alloc(ctx, machines, sizeof *estate->site_cuts);
-    estate->read_work = open_work(work.read, ctx);
-    estate->write_work = open_work(work.write, ctx);
-    if (estate->read_work == NULL && estate->write_work == NULL) return ctx->err.code;
+    const uint32_t machines = fleet->sites->servers;
+    fleet->hardware = dlab_alloc(ctx, machines, sizeof *fleet->hardware);
+    fleet->wires_free_at = dlab_alloc(ctx, (size_t)machines * machines, sizeof *fleet->wires_free_at);
+    fleet->site_cuts = dlab_alloc(ctx, machines, sizeof *fleet->site_cuts);
+    fleet->read_work = open_work(work.read, ctx);
+    fleet->write_work = open_work(work.write, ctx);
+    if (fleet->read_work == NULL && fleet->write_work == NULL) return ctx->err.code;
     for (uint32_t machine = 0; machine < machines && ctx->err.code == DLAB_OK; machine++) {
-        dlab_hardware *hardware = &estate->hardware[machine];
+        dlab_hardware *hardware = &fleet->hardware[machine];
         hardware->workers = dlab_alloc(ctx, work.workers, sizeof *hardware->workers);
         hardware->worker_count = work.workers;
         dlab_stream(ctx, &hardware->work_rng, dlab_purpose_of("machines.work"), machine);
@@ -37,7 +37,7 @@ int dlab_world_move_in(dlab_world *world)
         tenancy->world = world;
         return DLAB_OK;
     }
-    if (tenancy->estate->is_shared || dlab_world_has_workers(world))
+    if (tenancy->fleet->is_shared || dlab_world_has_workers(world))
         return dlab_fail(
             &world->ctx->err, DLAB_EINVAL,
             "this design has %u servers, but shards and work need one on each of its %u machines",
@@ -57,11 +57,11 @@ uint32_t dlab_tenancy_leader(const dlab_tenancy *tenancy)
     return replica < tenancy->count ? tenancy->machine_of[replica] : DLAB_NO_NODE;
 }
 
-void dlab_estate_count_leads(const dlab_estate *estate, uint32_t leads[DLAB_ESTATE_MACHINES_MAX])
+void dlab_fleet_count_leads(const dlab_fleet *fleet, uint32_t leads[DLAB_FLEET_MACHINES_MAX])
 {
-    memset(leads, 0, DLAB_ESTATE_MACHINES_MAX * sizeof *leads);
-    for (uint32_t tenant = 0; tenant < estate->tenant_count; tenant++) {
-        const uint32_t machine = dlab_tenancy_leader(&estate->tenants[tenant]);
+    memset(leads, 0, DLAB_FLEET_MACHINES_MAX * sizeof *leads);
+    for (uint32_t tenant = 0; tenant < fleet->tenant_count; tenant++) {
+        const uint32_t machine = dlab_tenancy_leader(&fleet->tenants[tenant]);
         if (machine != DLAB_NO_NODE) leads[machine]++;
     }
 }

@@ -1,5 +1,5 @@
 /* Machines that a host owns and lends to worlds through their ports (<distlab/component.h>). The machines
- * together are an estate. Each world on it is a tenant, and each of its servers is a replica on one machine.
+ * together are a fleet. Each world on it is a tenant, and each of its servers is a replica on one machine.
  *
  * Tenants never schedule each other's events. They share a processor, card, link, disk or worker by reserving
  * its time, so the host only has to run their events in the order of time. The faults of shared machines are
@@ -12,7 +12,7 @@
 #include "engine/sim/machines.h"
 #include "engine/sim/sites.h"
 
-enum { DLAB_ESTATE_MACHINES_MAX = 64, DLAB_NO_REPLICA = UINT8_MAX };
+enum { DLAB_FLEET_MACHINES_MAX = 64, DLAB_NO_REPLICA = UINT8_MAX };
 
 /* How the replicas on a machine use its disk. */
 #define DLAB_FSYNC_SHARINGS(X)        \
@@ -22,17 +22,17 @@ enum { DLAB_ESTATE_MACHINES_MAX = 64, DLAB_NO_REPLICA = UINT8_MAX };
 enum { DLAB_FSYNC_SHARINGS(DLAB_CODE) };
 
 typedef struct dlab_tenancy {
-    struct dlab_estate *estate;
-    dlab_world *world;                            /* NULL until it opens */
-    uint32_t count;                               /* of replicas */
-    uint8_t machine_of[DLAB_ESTATE_MACHINES_MAX]; /* by replica */
-    uint8_t replica_on[DLAB_ESTATE_MACHINES_MAX]; /* by machine; DLAB_NO_REPLICA: none */
+    struct dlab_fleet *fleet;
+    dlab_world *world;                           /* NULL until it opens */
+    uint32_t count;                              /* of replicas */
+    uint8_t machine_of[DLAB_FLEET_MACHINES_MAX]; /* by replica */
+    uint8_t replica_on[DLAB_FLEET_MACHINES_MAX]; /* by machine; DLAB_NO_REPLICA: none */
 } dlab_tenancy;
 
-typedef struct dlab_estate {
+typedef struct dlab_fleet {
     dlab_fault_queue fault_queue; /* first, as faults_queue.h requires */
 
-    /* The host sets these members before dlab_estate_open. */
+    /* The host sets these members before dlab_fleet_open. */
     const dlab_sites *sites; /* the map of all machines; its `servers` is their number */
     dlab_tenancy *tenants;   /* the first opens first and closes last */
     uint32_t tenant_count;
@@ -50,7 +50,7 @@ typedef struct dlab_estate {
     /* Tenants take their steps in turn, so they share one list. It is in the arena of the tenant that first
      * needed its size, which outlives the later ones. */
     dlab_outputs outputs;
-} dlab_estate;
+} dlab_fleet;
 
 /* What it costs to execute operations. A distribution that is off costs nothing. */
 typedef struct dlab_work_costs {
@@ -59,7 +59,7 @@ typedef struct dlab_work_costs {
 } dlab_work_costs;
 
 /* Build the machines, with the host's memory and random streams. */
-int dlab_estate_open(dlab_estate *estate, dlab_work_costs work, dlab_ctx *ctx);
+int dlab_fleet_open(dlab_fleet *fleet, dlab_work_costs work, dlab_ctx *ctx);
 
 /* Enter an opening world as the tenant that its port names, if it names one. */
 int dlab_world_move_in(dlab_world *world);
@@ -74,21 +74,21 @@ static inline dlab_tenancy *dlab_world_tenancy(const dlab_world *world)
 static inline dlab_tenancy *dlab_world_shared_tenancy(const dlab_world *world)
 {
     dlab_tenancy *tenancy = dlab_world_tenancy(world);
-    return tenancy != NULL && tenancy->estate->is_shared ? tenancy : NULL;
+    return tenancy != NULL && tenancy->fleet->is_shared ? tenancy : NULL;
 }
 
 static inline bool dlab_world_has_workers(const dlab_world *world)
 {
     const dlab_tenancy *tenancy = dlab_world_tenancy(world);
-    return tenancy != NULL && tenancy->estate->hardware[0].workers != NULL;
+    return tenancy != NULL && tenancy->fleet->hardware[0].workers != NULL;
 }
 
 /* The time at which the link between the machines of two replicas is free. */
 static inline int64_t *dlab_tenancy_wire(const dlab_tenancy *tenancy, uint32_t from, uint32_t to)
 {
-    const dlab_estate *estate = tenancy->estate;
-    const size_t row = (size_t)tenancy->machine_of[from] * estate->sites->servers;
-    return &estate->wires_free_at[row + tenancy->machine_of[to]];
+    const dlab_fleet *fleet = tenancy->fleet;
+    const size_t row = (size_t)tenancy->machine_of[from] * fleet->sites->servers;
+    return &fleet->wires_free_at[row + tenancy->machine_of[to]];
 }
 
 /* Does the tenant's protocol have leaders? */
@@ -101,20 +101,20 @@ static inline bool dlab_tenancy_has_leaders(const dlab_tenancy *tenancy)
 uint32_t dlab_tenancy_leader(const dlab_tenancy *tenancy);
 
 /* Count the tenants that each machine leads. */
-void dlab_estate_count_leads(const dlab_estate *estate, uint32_t leads[DLAB_ESTATE_MACHINES_MAX]);
+void dlab_fleet_count_leads(const dlab_fleet *fleet, uint32_t leads[DLAB_FLEET_MACHINES_MAX]);
 
 /* tenant_faults.c: let a tenant's faults be those of the shared machines. `own` is what would carry out its
- * own plan. The first tenant opens the estate's plan, and adds the rows of its model, such as crash_rate. */
+ * own plan. The first tenant opens the fleet's plan, and adds the rows of its model, such as crash_rate. */
 int dlab_world_share_faults(dlab_world *world, const dlab_fault_host *own);
 
 /* The time at which the next fault of shared machines begins or ends; INT64_MAX: there is none. */
-static inline int64_t dlab_estate_next_fault(const dlab_estate *estate)
+static inline int64_t dlab_fleet_next_fault(const dlab_fleet *fleet)
 {
-    return estate->fault_queue.pending.count > 0 ? estate->fault_queue.pending.rows[0].key : INT64_MAX;
+    return fleet->fault_queue.pending.count > 0 ? fleet->fault_queue.pending.rows[0].key : INT64_MAX;
 }
 
 /* Begin or end that fault in all tenants, which have no earlier event left. An error is in the context of the
  * first tenant. */
-int dlab_estate_take_fault(dlab_estate *estate);
+int dlab_fleet_take_fault(dlab_fleet *fleet);
 
 #endif

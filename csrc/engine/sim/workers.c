@@ -48,10 +48,10 @@ int dlab_world_execute(dlab_world *world, uint32_t node, const dlab_output *work
         return dlab_fail(&world->ctx->err, DLAB_EINVAL,
                          "%s: node %u calls dlab_execute, but is no server or does not send its answer next",
                          dlab_core_name(world->core), node);
-    dlab_estate *estate = dlab_world_tenancy(world)->estate;
-    estate->has_executed = true;
-    const int64_t written_at = queue_work(world, node, estate->write_work, work->length);
-    const int64_t read_at = queue_work(world, node, estate->read_work, work->offset);
+    dlab_fleet *fleet = dlab_world_tenancy(world)->fleet;
+    fleet->has_executed = true;
+    const int64_t written_at = queue_work(world, node, fleet->write_work, work->length);
+    const int64_t read_at = queue_work(world, node, fleet->read_work, work->offset);
     const int64_t done_at = read_at > written_at ? read_at : written_at;
     dlab_machine_state *state = &world->machines->at[node];
     if (state->work_incarnation != world->nodes[node].lives || done_at > state->work_ends)

@@ -77,7 +77,7 @@ static clock_source source_of_clock(const dlab_world *w, uint32_t node)
 {
     const dlab_tenancy *tenancy = dlab_world_shared_tenancy(w);
     if (tenancy == NULL || node >= w->fault_nodes) return (clock_source){ w->ctx, clock_place(w, node) };
-    return (clock_source){ tenancy->estate->tenants[0].world->ctx, tenancy->machine_of[node] };
+    return (clock_source){ tenancy->fleet->tenants[0].world->ctx, tenancy->machine_of[node] };
 }
 
 int dlab_world_check_state(dlab_world *w, uint32_t node)
@@ -118,7 +118,7 @@ static int open_step_outputs(dlab_world *w)
     const bool counts_work = dlab_world_has_workers(w);
     const uint32_t count_max = counts_work ? 2 * w->core->outputs_max + 1 : w->core->outputs_max;
     const dlab_tenancy *tenancy = w->ctx->swarm == NULL ? dlab_world_shared_tenancy(w) : NULL;
-    dlab_outputs *shared = tenancy != NULL ? &tenancy->estate->outputs : NULL;
+    dlab_outputs *shared = tenancy != NULL ? &tenancy->fleet->outputs : NULL;
     if (shared != NULL && shared->count_max >= count_max && shared->bytes_max >= w->core->bytes_max) {
         w->outputs = *shared;
         return DLAB_OK;
@@ -316,7 +316,9 @@ int dlab_world_dispatch(dlab_world *w, const dlab_event *event)
     case DLAB_EVENT_REQUEST: return dlab_world_input(w, event);
     case DLAB_EVENT_PERSISTED: return dlab_world_persisted(w, event);
     case DLAB_EVENT_RESTART: return dlab_world_restart(w, event->node);
-    case DLAB_EVENT_FAULT: return dlab_faults_begin(&w->faults, dlab_event_fault_process(event));
+    case DLAB_EVENT_FAULT:
+        if (dlab_world_shared_tenancy(w) != NULL) return DLAB_OK; /* its host has injected it */
+        return dlab_faults_begin(&w->faults, dlab_event_fault_process(event));
     case DLAB_EVENT_HEAL: return dlab_faults_end(&w->faults, dlab_event_fault_process(event));
     case DLAB_EVENT_SYNC: return sync_clock(w, event);
     case DLAB_EVENT_TURN: return dlab_card_take_turn(w, event);

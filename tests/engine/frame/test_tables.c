@@ -285,7 +285,7 @@ static void each_allocation_fails_once(void **state)
 static void released_members_stay_where_they_are(void **state)
 {
     (void)state;
-    assert_int_equal(DLAB_ABI_OLDEST, 20);
+    assert_int_equal(DLAB_ABI_OLDEST, 21);
     assert_int_equal(sizeof(dlab_field), 224);
     assert_int_equal(offsetof(dlab_field, may_be_nan), 94);
     assert_int_equal(offsetof(dlab_field, scale), 144);

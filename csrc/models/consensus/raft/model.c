@@ -463,7 +463,7 @@ const dlab_model dlab_consensus_raft = {
         DLAB_RULE_CLOSED_LOOP("clients != 0 and not client_rate"),
         { .text = "Partitions cut only links between servers: clients reach every running server.",
           .when = "clients != 0 and (partition_rate or faults)" },
-        { .text = "All keys share one log and one leader." },
+        { .text = "All keys of a group share one log and one leader." },
         { .text = "Any server can win the first election, so a mean mixes runs with near and far leaders; "
                   "see cold_start.",
           .when = "cold_start and links" },

@@ -136,7 +136,7 @@ int dlab_testbed_localise_links(dlab_setup *store, const dlab_field *links, cons
     if (map_row == NULL) return DLAB_OK;
 
     /* Every group serves the clients of all sites, also of those where it has no machine. */
-    uint8_t server_sites[DLAB_ESTATE_MACHINES_MAX];
+    uint8_t server_sites[DLAB_FLEET_MACHINES_MAX];
     for (uint32_t replica = 0; replica < group->count; replica++)
         server_sites[replica] = (uint8_t)dlab_site_of_server(sites, group->machine_of[replica]);
     if (list_sites(store, &map_row->node_sites, sites, server_sites, group->count, err)) return err->code;

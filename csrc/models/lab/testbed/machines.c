@@ -80,14 +80,14 @@ static bool are_links_full(const testbed *bed, bed_link_use *use, int64_t now, i
  * A sender's window hides the backlog of a full link, so that counts for the whole timeout. */
 void dlab_testbed_charge_timeout(testbed *bed, uint32_t shard, int64_t now)
 {
-    const dlab_estate *estate = &bed->shards.estate;
-    const dlab_server *server = estate->is_shared ? &bed->shards.groups[shard].server : &bed->server;
+    const dlab_fleet *fleet = &bed->shards.fleet;
+    const dlab_server *server = fleet->is_shared ? &bed->shards.groups[shard].server : &bed->server;
     /* A store with a fixed number of servers can have more than the test bed has machines. */
-    const uint32_t size = estate->is_shared ? estate->tenants[shard].count : DLAB_TESTBED_NODES_MAX;
+    const uint32_t size = fleet->is_shared ? fleet->tenants[shard].count : DLAB_TESTBED_NODES_MAX;
     if (bed->link_use == NULL)
         bed->link_use = dlab_alloc(bed->ctx, (size_t)bed->shards.count * size, sizeof *bed->link_use);
     for (uint32_t replica = 0; server->usage != NULL && bed->link_use != NULL && replica < size; replica++) {
-        const uint32_t node = estate->is_shared ? estate->tenants[shard].machine_of[replica] : replica;
+        const uint32_t node = fleet->is_shared ? fleet->tenants[shard].machine_of[replica] : replica;
         dlab_usage usage = { .processing_ns = 0 };
         if (!server->usage(server->self, now, replica, &usage)) return;
         if (are_links_full(bed, &bed->link_use[shard * size + replica], now, usage.link_ns))
@@ -303,12 +303,12 @@ static void account_for_closed_overload(testbed *bed)
                           dlab_testbed_bottlenecks[fullest.resource], machine_to_name(bed, fullest));
 }
 
-static uint32_t count_replicas(const dlab_estate *estate, uint32_t machine)
+static uint32_t count_replicas(const dlab_fleet *fleet, uint32_t machine)
 {
-    if (!estate->is_shared) return 1;
+    if (!fleet->is_shared) return 1;
     uint32_t replicas = 0;
-    for (uint32_t tenant = 0; tenant < estate->tenant_count; tenant++)
-        replicas += estate->tenants[tenant].replica_on[machine] != DLAB_NO_REPLICA;
+    for (uint32_t tenant = 0; tenant < fleet->tenant_count; tenant++)
+        replicas += fleet->tenants[tenant].replica_on[machine] != DLAB_NO_REPLICA;
     return replicas;
 }
 
@@ -333,7 +333,7 @@ int dlab_testbed_machines_report(testbed *bed)
                                            .replay = shares[DLAB_RESOURCE_REPLAY],
                                            .disk_bandwidth = shares[DLAB_RESOURCE_DISK],
                                            .workers = shares[DLAB_RESOURCE_WORKERS],
-                                           .replicas = count_replicas(&bed->shards.estate, node),
+                                           .replicas = count_replicas(&bed->shards.fleet, node),
                                            .leads = bed->has_leaders ? (double)bed->leads[node] : NAN };
         (void)dlab_emit(bed->ctx, DLAB_TESTBED_MACHINES, &row);
     }

@@ -66,8 +66,9 @@ static int64_t patience_in(const dlab_testbed_write_log *log, dlab_window gap, i
     return min_ns(factor * (2 * latency + log->round_trip + SLACK_NS), log->timeout);
 }
 
-/* Is this gap an outage? `first` is the first write that waits in it. */
-static bool is_outage(const dlab_testbed_write_log *log, dlab_window gap, size_t first, dlab_ctx *ctx)
+/* Is this gap an outage? `first` is the first write that waits in it. If it is, a write has stalled there
+ * after a wait of *stall_ns. */
+static bool is_outage(const dlab_testbed_write_log *log, dlab_window gap, size_t first, int64_t *stall_ns, dlab_ctx *ctx)
 {
     const int64_t length = gap.end - gap.begin;
     if (length < patience_in(log, gap, 0)) return false;
@@ -85,6 +86,7 @@ static bool is_outage(const dlab_testbed_write_log *log, dlab_window gap, size_t
         latency == 0 && log->first_fault >= gap.end && log->writes[first].is_acknowledged;
     const int64_t patience = has_no_measure ? log->timeout : patience_in(log, gap, latency);
     if (length < patience) return false;
+    *stall_ns = patience;
     double stalled = 0;
     for (const dlab_testbed_write *write = log->writes + first; write < log->writes + end; write++) {
         const int64_t wait = min_ns(write->ended, gap.end) - max_ns(write->arrived, gap.begin);
@@ -99,12 +101,13 @@ static bool is_outage(const dlab_testbed_write_log *log, dlab_window gap, size_t
 
 /* Add the waits in an outage, of which `first` is the first write. In a closed loop, clients that wait for
  * other keys send nothing, so there the whole gap counts. */
-static void add_waits(const dlab_testbed_write_log *log, dlab_window gap, size_t first,
+static void add_waits(const dlab_testbed_write_log *log, dlab_window gap, size_t first, int64_t stall_ns,
                       dlab_testbed_outages *outages)
 {
     int64_t awaited_until = gap.begin - 1;
     for (size_t k = first; k < log->count && log->writes[k].arrived < gap.end; k++) {
         const dlab_testbed_write *write = &log->writes[k];
+        if (write->is_acknowledged && write->ended - write->arrived < stall_ns) continue;
         const int64_t end = log->is_open_loop ? min_ns(write->ended, gap.end) : gap.end;
         const bool is_measured = write->arrived >= log->from && write->arrived < log->until;
         outages->first_writes += is_measured && write->arrived > awaited_until;
@@ -131,9 +134,10 @@ dlab_testbed_outages dlab_testbed_find_outages(const dlab_testbed_write_log *log
         if (k > 0 && (!write[-1].is_acknowledged || write[-1].ended > next_acknowledgement)) continue;
         const dlab_window gap = { max_ns(k > 0 ? write[-1].ended : 0, write->arrived), next_acknowledgement };
         const int64_t measured = min_ns(gap.end, log->until) - max_ns(gap.begin, log->from);
-        if (measured <= 0 || !is_outage(log, gap, k, ctx)) continue;
+        int64_t stall_ns = 0;
+        if (measured <= 0 || !is_outage(log, gap, k, &stall_ns, ctx)) continue;
         total += measured;
-        add_waits(log, gap, k, &outages);
+        add_waits(log, gap, k, stall_ns, &outages);
     }
     outages.seconds = dlab_seconds(total);
     return outages;

@@ -130,7 +130,7 @@ static int run_store(testbed *bed)
     if (code != DLAB_OK) return code;
     if (bed->server.access == NULL)
         return dlab_fail(&ctx->err, DLAB_EINVAL, "%s did not call dlab_port_serve", name);
-    if (dlab_testbed_has_work(bed->params) && bed->succeeded > 0 && !shards->estate.has_executed)
+    if (dlab_testbed_has_work(bed->params) && bed->succeeded > 0 && !shards->fleet.has_executed)
         return dlab_fail(&ctx->err, DLAB_EINVAL,
                          "%s does not mark its reads and writes with dlab_execute, so it cannot pay for "
                          "read_work, write_work or service",

@@ -16,8 +16,8 @@ int dlab_testbed_scene_open(testbed *bed)
 {
     dlab_scene *scene = bed->ctx->scene;
     dlab_scene_gather(scene, bed->design.sites.groups);
-    const dlab_estate *estate = &bed->shards.estate;
-    if (estate->is_shared) dlab_scene_place(scene, estate->tenants[0].machine_of, estate->tenants[0].count);
+    const dlab_fleet *fleet = &bed->shards.fleet;
+    if (fleet->is_shared) dlab_scene_place(scene, fleet->tenants[0].machine_of, fleet->tenants[0].count);
     const double failure_timeout = dlab_testbed_design_traits(&bed->design).failure_timeout;
     if (isfinite(failure_timeout)) dlab_scene_await_failover(scene, failure_timeout);
     dlab_scene_outcome(scene, "param.hosted", 0, dlab_setup_model(bed->design.fitted)->name);
@@ -26,16 +26,16 @@ int dlab_testbed_scene_open(testbed *bed)
 
 static bool has_many_leaders(const testbed *bed)
 {
-    return bed->shards.count > 1 && dlab_tenancy_has_leaders(&bed->shards.estate.tenants[0]);
+    return bed->shards.count > 1 && dlab_tenancy_has_leaders(&bed->shards.fleet.tenants[0]);
 }
 
 /* Show how many groups each machine leads. */
 static void show_leads(const testbed *bed, int64_t now)
 {
     dlab_scene *scene = bed->ctx->scene;
-    uint32_t leads[DLAB_ESTATE_MACHINES_MAX];
+    uint32_t leads[DLAB_FLEET_MACHINES_MAX];
     if (!has_many_leaders(bed)) return;
-    dlab_estate_count_leads(&bed->shards.estate, leads);
+    dlab_fleet_count_leads(&bed->shards.fleet, leads);
     for (uint32_t node = 0; node < bed->params->nodes; node++)
         dlab_scene_value(scene, now, dlab_scene_machine(scene, node), "shards_led", leads[node]);
 }
@@ -44,13 +44,13 @@ void dlab_testbed_show_sites(const testbed *bed)
 {
     dlab_scene *scene = bed->ctx->scene;
     const dlab_sites *map = &bed->design.sites;
-    const dlab_estate *estate = &bed->shards.estate;
-    const char *role = estate->is_shared ? "bystander" : "machine";
+    const dlab_fleet *fleet = &bed->shards.fleet;
+    const char *role = fleet->is_shared ? "bystander" : "machine";
     for (uint32_t node = 0; node < bed->params->nodes; node++) {
         const uint32_t machine = dlab_scene_machine(scene, node);
         dlab_scene_actor(scene, machine, machine, "%s", role); /* unless the store has declared it */
-        if (estate->is_shared && estate->tenants[0].replica_on[node] != DLAB_NO_REPLICA)
-            dlab_scene_value(scene, 0, machine, "replica_number", estate->tenants[0].replica_on[node]);
+        if (fleet->is_shared && fleet->tenants[0].replica_on[node] != DLAB_NO_REPLICA)
+            dlab_scene_value(scene, 0, machine, "replica_number", fleet->tenants[0].replica_on[node]);
         if (map->count > 0)
             dlab_scene_state(scene, 0, machine, "site=%s",
                              dlab_site_name(map, dlab_site_of_server(map, node)));
@@ -58,7 +58,7 @@ void dlab_testbed_show_sites(const testbed *bed)
     for (uint32_t group = 0; group < map->groups; group++)
         dlab_scene_actor(scene, DLAB_FIRST_GROUP_ACTOR + group, DLAB_NOBODY, "clients%s%s",
                          map->count > 0 ? " site=" : "", dlab_site_name(map, dlab_site_of_group(map, group)));
-    if (estate->is_shared) dlab_scene_value(scene, 0, DLAB_NOBODY, "shard_count", estate->tenant_count);
+    if (fleet->is_shared) dlab_scene_value(scene, 0, DLAB_NOBODY, "shard_count", fleet->tenant_count);
     if (has_many_leaders(bed)) dlab_scene_value(scene, 0, DLAB_NOBODY, "shows_leaders", 1);
     show_leads(bed, 0);
 }

@@ -22,10 +22,10 @@ static void add_replica_usage(dlab_usage *total, const dlab_usage *replica)
 static bool read_machine_usage(void *self, int64_t now, uint32_t machine, dlab_usage *usage)
 {
     const dlab_testbed_shards *shards = self;
-    if (machine >= shards->estate.sites->servers) return false;
+    if (machine >= shards->fleet.sites->servers) return false;
     int64_t replicas = 0;
     for (uint32_t shard = 0; shard < shards->count; shard++) {
-        const uint32_t replica = shards->estate.tenants[shard].replica_on[machine];
+        const uint32_t replica = shards->fleet.tenants[shard].replica_on[machine];
         const dlab_server *server = &shards->groups[shard].server;
         dlab_usage own = { .processing_ns = 0 };
         if (replica == DLAB_NO_REPLICA || !server->usage(server->self, now, replica, &own)) continue;
@@ -53,7 +53,7 @@ static void read_machine_status(void *self, uint32_t machine, dlab_replica_statu
 {
     const dlab_testbed_shards *shards = self;
     for (uint32_t shard = 0; shard < shards->count; shard++) {
-        const uint32_t replica = shards->estate.tenants[shard].replica_on[machine];
+        const uint32_t replica = shards->fleet.tenants[shard].replica_on[machine];
         if (replica == DLAB_NO_REPLICA) continue;
         const dlab_replica_status own = dlab_testbed_read_status(&shards->groups[shard].server, replica);
         status->lag = fmax(status->lag, own.lag);

@@ -15,11 +15,11 @@ int dlab_testbed_shard_results_open(testbed *bed)
 
 void dlab_testbed_note_leaders(testbed *bed)
 {
-    const dlab_estate *estate = &bed->shards.estate;
-    bed->has_leaders = dlab_tenancy_has_leaders(&estate->tenants[0]);
-    dlab_estate_count_leads(estate, bed->leads);
-    for (uint32_t shard = 0; shard < estate->tenant_count; shard++) {
-        const uint32_t leader = dlab_tenancy_leader(&estate->tenants[shard]);
+    const dlab_fleet *fleet = &bed->shards.fleet;
+    bed->has_leaders = dlab_tenancy_has_leaders(&fleet->tenants[0]);
+    dlab_fleet_count_leads(fleet, bed->leads);
+    for (uint32_t shard = 0; shard < fleet->tenant_count; shard++) {
+        const uint32_t leader = dlab_tenancy_leader(&fleet->tenants[shard]);
         bed->shard_rows[shard].leader = leader != DLAB_NO_NODE ? (int32_t)leader : DLAB_TESTBED_NO_LEADER;
     }
 }
@@ -91,7 +91,7 @@ int dlab_testbed_emit_shards(testbed *bed)
     const double seconds = dlab_seconds(bed->port.until - bed->port.from);
     for (uint32_t shard = 0; shard < bed->shards.count && dlab_wants(bed->ctx, DLAB_TESTBED_SHARDS);
          shard++) {
-        const dlab_tenancy *group = &bed->shards.estate.tenants[shard];
+        const dlab_tenancy *group = &bed->shards.fleet.tenants[shard];
         dlab_testbed_shard *row = &bed->shard_rows[shard];
         dlab_appender machines = dlab_appender_of(row->machines.text, sizeof row->machines.text);
         for (uint32_t replica = 0; replica < group->count && replica < MACHINES_LISTED; replica++)

@@ -6,11 +6,12 @@
 
 enum { WAITING_FIRST = 16 };
 
-/* The stack that the nested runs may take. A page has 1 MiB, and so has a program on Windows. */
+/* What the nested runs may take of the stack. A page has 1 MiB, and so has a program on Windows. A browser
+ * also keeps a stack of calls, whose use cannot be seen. */
 #if defined(__wasm__) || defined(_WIN32)
-enum { NESTING_BYTES_MAX = 600 << 10 };
+enum { NESTING_BYTES_MAX = 600 << 10, NESTED_GROUPS_MAX = 300 };
 #else
-enum { NESTING_BYTES_MAX = 6 << 20 };
+enum { NESTING_BYTES_MAX = 6 << 20, NESTED_GROUPS_MAX = DLAB_TESTBED_SHARDS_MAX };
 #endif
 
 static dlab_testbed_group *group_of(dlab_port *port) { return (dlab_testbed_group *)port; }
@@ -75,14 +76,14 @@ static int leave(dlab_testbed_group *group, int code)
 static int64_t next_event_time(void *self)
 {
     const dlab_testbed_shards *shards = self;
-    const int64_t fault = dlab_estate_next_fault(&shards->estate);
+    const int64_t fault = dlab_fleet_next_fault(&shards->fleet);
     return fault < shards->heap[0].key ? fault : shards->heap[0].key;
 }
 
 /* The time up to which the first group of the heap can go on before another or a fault has its turn. */
 static int64_t end_of_turn(const dlab_testbed_shards *shards, int64_t until)
 {
-    int64_t end = dlab_estate_next_fault(&shards->estate) - 1;
+    int64_t end = dlab_fleet_next_fault(&shards->fleet) - 1;
     for (uint32_t child = 1; child <= 2 && child < shards->count; child++)
         if (shards->heap[child].key < end) end = shards->heap[child].key;
     return end < until ? end : until;
@@ -137,8 +138,8 @@ static int advance(void *self, int64_t until)
     dlab_testbed_shards *shards = self;
     int code = DLAB_OK;
     while (code == DLAB_OK && !shards->port->has_output && next_event_time(shards) <= until) {
-        if (dlab_estate_next_fault(&shards->estate) <= shards->heap[0].key) {
-            code = dlab_estate_take_fault(&shards->estate);
+        if (dlab_fleet_next_fault(&shards->fleet) <= shards->heap[0].key) {
+            code = dlab_fleet_take_fault(&shards->fleet);
             order_all_groups(shards);
             continue;
         }
@@ -147,7 +148,7 @@ static int advance(void *self, int64_t until)
         enter(group);
         code = leave(group, group->server.advance(group->server.self, end_of_turn(shards, until)));
         if (code == DLAB_OK && shards->can_serve_waiting)
-            code = serve_waiting(shards, dlab_world_now(shards->estate.tenants[shard].world));
+            code = serve_waiting(shards, dlab_world_now(shards->fleet.tenants[shard].world));
     }
     return code;
 }
@@ -211,7 +212,7 @@ static int stagger_heartbeats(dlab_testbed_shards *shards)
 {
     const double interval = dlab_testbed_design_traits(shards->design).heartbeat_interval;
     for (uint32_t shard = 1; shard < shards->count && isfinite(interval); shard++) {
-        dlab_world *world = shards->estate.tenants[shard].world;
+        dlab_world *world = shards->fleet.tenants[shard].world;
         const int code = dlab_world_hasten_timers(world, dlab_ns(interval), (double)shard / shards->count);
         if (code != DLAB_OK) return copy_error(shards->groups[0].ctx, world->ctx, code);
     }
@@ -262,7 +263,8 @@ static int on_group_serve(dlab_port *port, const dlab_server *server, dlab_ctx *
         copy_steps(ctx, shards->groups[0].ctx);
         return copy_error(ctx, shards->groups[0].ctx, code);
     }
-    if (shards->stack_start - (uintptr_t)__builtin_frame_address(0) > NESTING_BYTES_MAX)
+    const uintptr_t used = shards->stack_start - (uintptr_t)__builtin_frame_address(0);
+    if (used > NESTING_BYTES_MAX || started == NESTED_GROUPS_MAX)
         return dlab_fail(&ctx->err, DLAB_ELIMIT, "shards = %u, but only %u groups of %s fit the stack here",
                          shards->count, started, ctx->model->name);
     copy_steps(shards->ctx, ctx);
@@ -284,7 +286,7 @@ static __attribute__((noinline)) int open_group(dlab_testbed_shards *shards, uin
     group->port = *shards->port;
     group->port.host = &host;
     group->port.demand = share.demand;
-    group->port.tenancy = &shards->estate.tenants[shard];
+    group->port.tenancy = &shards->fleet.tenants[shard];
     if (shard > 0) {
         group->port.scene = NULL;
         group->port.joint_metrics = shards->design->fitted->measured;
@@ -310,7 +312,7 @@ static int run_group(dlab_testbed_shards *shards, uint32_t shard)
     dlab_ctx *ctx = shards->ctx;
     if (open_group(shards, shard)) return ctx->err.code;
     dlab_testbed_group *group = &shards->groups[shard];
-    dlab_port *port = shards->estate.is_shared ? &group->port : shards->port;
+    dlab_port *port = shards->fleet.is_shared ? &group->port : shards->port;
     port->tenancy = group->port.tenancy;
     return dlab_setup_run_at(group->setup, port, dlab_child_key(ctx->key, shard),
                              tables_of_group(shards, shard), &shards->results[shard], ctx);
@@ -326,7 +328,7 @@ int dlab_testbed_shards_run(dlab_testbed_shards *shards, uint32_t wanted)
 static int open_limits(dlab_testbed_shards *shards)
 {
     const uint32_t count = shards->design->sites.groups;
-    if (!shards->estate.is_shared || shards->design->params->connections == 0) return DLAB_OK;
+    if (!shards->fleet.is_shared || shards->design->params->connections == 0) return DLAB_OK;
     shards->limits = dlab_alloc(shards->ctx, count, sizeof *shards->limits);
     for (uint32_t k = 0; shards->limits != NULL && k < count; k++)
         shards->limits[k].idle = shards->design->demand.connections / count;
@@ -350,19 +352,19 @@ int dlab_testbed_shards_open(dlab_testbed_shards *shards, const dlab_testbed_des
                                      .groups = groups,
                                      .results = results,
                                      .heap = heap };
-    shards->estate =
-        (dlab_estate){ .sites = &design->sites,
-                       .tenants = tenants,
-                       .tenant_count = count,
-                       .is_shared = dlab_testbed_is_sharded(params),
-                       .fsync_sharing = params->shards > 0 ? params->fsync_sharing : DLAB_FSYNCS_ONE_LOG,
-                       .plan = design->first.whole_plan };
+    shards->fleet =
+        (dlab_fleet){ .sites = &design->sites,
+                      .tenants = tenants,
+                      .tenant_count = count,
+                      .is_shared = dlab_testbed_is_sharded(params),
+                      .fsync_sharing = params->shards > 0 ? params->fsync_sharing : DLAB_FSYNCS_ONE_LOG,
+                      .plan = design->first.whole_plan };
     for (uint32_t shard = 0; shard < count; shard++) {
         tenants[shard] = dlab_testbed_place(params, &design->sites, shard);
-        tenants[shard].estate = &shards->estate;
+        tenants[shard].fleet = &shards->fleet;
     }
     return open_limits(shards) ? ctx->err.code
-                               : dlab_estate_open(&shards->estate, dlab_testbed_work(params), ctx);
+                               : dlab_fleet_open(&shards->fleet, dlab_testbed_work(params), ctx);
 }
 
 void dlab_testbed_shards_close(dlab_testbed_shards *shards)

@@ -30,7 +30,7 @@ typedef struct dlab_connection_limit {
 } dlab_connection_limit;
 
 typedef struct dlab_testbed_shards {
-    dlab_estate estate; /* its tenants are the groups */
+    dlab_fleet fleet; /* its tenants are the groups */
     const dlab_testbed_design *design;
     dlab_ctx *ctx;   /* the test bed's */
     dlab_port *port; /* likewise */

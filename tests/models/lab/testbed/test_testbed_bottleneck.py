@@ -59,6 +59,7 @@ def test_bursts_at_an_idle_card_are_no_bottleneck() -> None:
     assert run(RAFT, delay="25ms", **load).bottleneck == "none"
 
 
+@pytest.mark.may_warn("overload: the link of machine 0 keeps growing")
 def test_a_link_is_named_only_if_the_quorum_needs_it() -> None:
     def with_link(bandwidth: float, **settings: Any) -> dl.Run:
         links = f"from=0, to=1, bandwidth={bandwidth}"

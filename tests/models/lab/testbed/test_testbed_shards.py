@@ -74,6 +74,13 @@ def test_unavailability_does_not_fall_when_the_writes_of_a_shard_get_rare(shards
     assert run(shards=shards, **outage).unavailability == pytest.approx(run(**outage).unavailability, rel=0.15)
 
 
+def test_a_crash_costs_as_much_with_many_shards_as_with_few():
+    """A twelfth of the shards elect a leader, and their first writes wait 300 ms for a retry."""
+    crash = {"nodes": 12, "faults": "kind=crash, node=0, at=2s", "read_fraction": 0, "processing": "5us"}
+    for shards in (12, 1000):
+        assert 0.15 / 12 < run(shards=shards, duration=4, **crash).unavailability < 0.6 / 12
+
+
 def test_a_closed_loop_warns_of_a_follower_that_falls_behind():
     load = {"write_work": "1ms", "read_fraction": 0, "clients": 50, "duration": 3}
     assert not run(**load).warnings
