@@ -4,6 +4,7 @@
  * blank cells. */
 #include <string.h>
 
+#include "engine/containers/text.h"
 #include "engine/frame/lengths.h"
 #include "engine/frame/load_model.h"
 #include "engine/frame/setup_internal.h"
@@ -134,7 +135,10 @@ static int read_setup(dlab_ready *r, filler *f, struct dlab_watch *watch, dlab_e
     dlab_error why = { .code = DLAB_OK };
     const char *text = dlab_field_phrase(f->param, r->filled, &r->given);
     dlab_setup_close(f->setup);
-    if (strcmp(f->param->name, "model") == 0)
+    f->setup = NULL;
+    f->count = 0;
+    if (f->param->optional && text[0] == '\0') return DLAB_OK;
+    if (dlab_has_word("model store", f->param->name))
         f->setup = dlab_setup_read_design(text, &r->catalogue, r->memory, watch, &why);
     else f->setup = dlab_setup_read(text, &r->catalogue, r->memory, watch, &why);
     f->count = 1;
@@ -291,8 +295,8 @@ static int fill_tables(dlab_ready *r, struct dlab_watch *watch, dlab_error *err)
         if (fill_table(r, &r->fillers[k], watch, err)) return err->code;
     for (size_t k = 0; k < r->filler_count; k++) {
         const filler *f = &r->fillers[k];
-        r->tables[row_slot(r, f)] = f->setup != NULL
-                                        ? (dlab_rows){ f->setup, 1, sizeof *f->setup }
+        r->tables[row_slot(r, f)] = f->param->type == DLAB_MODEL
+                                        ? (dlab_rows){ f->setup, f->count, sizeof *f->setup }
                                         : (dlab_rows){ f->rows, f->count, f->param->table->row_size };
         if (f->count > 0 && f->lists && read_lists(r, f, watch, err)) return err->code;
     }

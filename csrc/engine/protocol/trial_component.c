@@ -206,6 +206,13 @@ static int advance(void *self, int64_t until)
     return trial->world.ctx->err.code;
 }
 
+static int resume_call(void *self, int64_t now, void *cookie, const dlab_access *result)
+{
+    dlab_trial *trial = self;
+    trial->world.scheduler.now = now;
+    return trial->component.resume(trial->arg, &trial->world, cookie, result);
+}
+
 static int begin_to_measure(void *self, int64_t now)
 {
     dlab_trial *trial = self;
@@ -312,6 +319,7 @@ int dlab_trial_serve(dlab_trial *trial, const dlab_trial_series *series, int64_t
                                  .advance = advance,
                                  .access = begin_access,
                                  .cancel = cancel_access,
+                                 .resume = trial->component.resume != NULL ? resume_call : NULL,
                                  .measure = begin_to_measure,
                                  .usage = read_usage,
                                  .traffic = read_traffic,

@@ -262,6 +262,20 @@ int dlab_net_set_delay(dlab_net *net, uint32_t node, const dlab_distribution *de
     return dlab_net_assign_kind(net, DLAB_NO_NODE, node, net->delay_law);
 }
 
+int dlab_net_make_local(dlab_net *net, uint32_t service)
+{
+    const dlab_link like = { .law = 0 };
+    const dlab_link_row at_once = { .delay = { .kind = DLAB_DIST_CONSTANT },
+                                    .bandwidth = INFINITY,
+                                    .link_queue = INFINITY,
+                                    .ordering = DLAB_ORDERING_FIFO };
+    dlab_link_law *link_kind = add_link_kind(net, &like);
+    if (link_kind == NULL || link_kind_of(link_kind, &at_once, net->ctx)) return net->ctx->err.code;
+    if (net->sites != NULL) net->sites->local_service = service;
+    if (dlab_net_assign_kind(net, service, DLAB_NO_NODE, net->law_count - 1)) return net->ctx->err.code;
+    return dlab_net_assign_kind(net, DLAB_NO_NODE, service, net->law_count - 1);
+}
+
 int dlab_net_add_delay(dlab_net *net, const dlab_distribution *delay, uint32_t *number)
 {
     const dlab_link like = { .law = 0 };

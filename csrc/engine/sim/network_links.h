@@ -26,6 +26,10 @@ int dlab_net_open_links(dlab_net *net, bool sparse);
  * No link may have a law with a higher number yet. */
 int dlab_net_assign_kind(dlab_net *net, uint32_t from, uint32_t to, uint32_t law);
 
+/* Let a service stand on every machine: its messages take no time, and no cut or chance touches them. Call it
+ * before the first one. */
+int dlab_net_make_local(dlab_net *net, uint32_t service);
+
 /* Let the messages of a link arrive in any order. Call it before the first one. */
 int dlab_net_allow_overtaking(dlab_net *net, uint32_t from, uint32_t to);
 

@@ -29,8 +29,11 @@ int dlab_net_open_sites(dlab_net *net, dlab_net_nodes nodes)
 static bool is_client_cut(const dlab_sites *sites, uint32_t from, uint32_t to)
 {
     if ((from < sites->servers) == (to < sites->servers)) return false;
-    if (to < sites->servers) return sites->cuts[to].to_server >> dlab_site_of_node(sites, from) & 1;
-    return sites->cuts[from].from_server >> dlab_site_of_node(sites, to) & 1;
+    const uint32_t client = to < sites->servers ? from : to;
+    if (client == sites->local_service) return false;
+    const uint32_t place =
+        sites->cuts_groups ? (client - sites->servers) % sites->groups : dlab_site_of_node(sites, client);
+    return (client == from ? sites->cuts[to].to_server : sites->cuts[from].from_server) >> place & 1;
 }
 
 void dlab_sites_apply(const dlab_sites *sites, uint32_t from, uint32_t to, dlab_link *link)
@@ -66,13 +69,17 @@ static void update_client_link(dlab_net *net, uint32_t from, uint32_t to, uint64
 int dlab_net_cut_clients(dlab_net *net, uint64_t fault)
 {
     dlab_sites *sites = net->sites;
+    const dlab_tenancy *tenancy = net->tenancy;
+    sites->cuts_groups = tenancy != NULL && tenancy->role == DLAB_TENANT_STORE;
+    const site_cuts *of_machines = NULL;
+    if (tenancy != NULL)
+        of_machines = sites->cuts_groups ? tenancy->fleet->machine_cuts : tenancy->fleet->site_cuts;
     uint64_t with_servers = 0;
     for (uint32_t server = 0; server < sites->servers; server++)
         with_servers |= UINT64_C(1) << dlab_site_of_server(sites, server);
     for (uint32_t server = 0; server < sites->servers && sites->servers < net->nodes; server++) {
-        const dlab_tenancy *tenancy = net->tenancy;
-        const site_cuts cuts = tenancy != NULL ? tenancy->fleet->site_cuts[tenancy->machine_of[server]]
-                                               : find_cuts(net, server, with_servers);
+        const site_cuts cuts =
+            tenancy != NULL ? of_machines[tenancy->machine_of[server]] : find_cuts(net, server, with_servers);
         const bool has_changed = memcmp(&cuts, &sites->cuts[server], sizeof cuts) != 0;
         uint32_t visited = sites->servers;
         sites->cuts[server] = cuts;

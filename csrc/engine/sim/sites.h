@@ -32,6 +32,8 @@ typedef struct dlab_sites {
 
     /* Set by an open network. */
     uint32_t first_service; /* nodes from here on are no clients, and stand with server 0 */
+    uint32_t local_service; /* see dlab_net_make_local; 0: there is none */
+    bool cuts_groups;       /* the bits in `cuts` stand for groups of clients, and not for sites */
     dlab_site_cuts *cuts;   /* for each server */
 } dlab_sites;
 

@@ -90,12 +90,16 @@ static void update_site_cuts(dlab_fleet *fleet)
         uint64_t with_machines = 0;
         uint64_t reaching = 0;
         uint64_t reached = 0;
+        dlab_site_cuts cuts = { 0, 0 };
         for (uint32_t other = 0; other < sites->servers; other++) {
             const uint64_t site = UINT64_C(1) << dlab_site_of_server(sites, other);
             with_machines |= site;
-            if (!is_link_cut(&fleet->faults, other, machine)) reaching |= site;
-            if (!is_link_cut(&fleet->faults, machine, other)) reached |= site;
+            if (is_link_cut(&fleet->faults, other, machine)) cuts.to_server |= UINT64_C(1) << other;
+            else reaching |= site;
+            if (is_link_cut(&fleet->faults, machine, other)) cuts.from_server |= UINT64_C(1) << other;
+            else reached |= site;
         }
+        fleet->machine_cuts[machine] = cuts;
         fleet->site_cuts[machine] = (dlab_site_cuts){ with_machines & ~reaching, with_machines & ~reached };
     }
 }
@@ -144,7 +148,8 @@ static int inject_into_machines(void *self, dlab_faults *faults, const dlab_faul
     dlab_ctx *ctx = faults->host.ctx;
     if (begins && fault->blow.kind == DLAB_FAULT_CRASH)
         dlab_hardware_halt(&fleet->hardware[fault->blow.victim], fleet->fault_queue.now);
-    if (fleet->sites->count > 0 && cuts_links(fault->blow.kind)) update_site_cuts(fleet);
+    const bool has_placed_clients = fleet->sites->count > 0 || fleet->tenants[0].role == DLAB_TENANT_CALLER;
+    if (has_placed_clients && cuts_links(fault->blow.kind)) update_site_cuts(fleet);
     for (uint32_t tenant = 0; tenant < fleet->tenant_count; tenant++) {
         const dlab_error *err = &fleet->tenants[tenant].world->ctx->err;
         if (inject_into_tenant(&fleet->tenants[tenant], fault, begins) == DLAB_OK) continue;
@@ -183,6 +188,10 @@ int dlab_world_share_faults(dlab_world *world, const dlab_fault_host *own)
 {
     const dlab_tenancy *tenancy = dlab_world_tenancy(world);
     dlab_fleet *fleet = tenancy->fleet;
+    if (tenancy->role == DLAB_TENANT_STORE && world->setup->more_fault_count > 0)
+        return dlab_fail(
+            &world->ctx->err, DLAB_EINVAL,
+            "store: rates of faults are those of the machines, so give them to the nodes in model");
     if (tenancy == fleet->tenants && open_fleet_faults(fleet, world, own)) return world->ctx->err.code;
     const dlab_faults *shared = &fleet->faults;
     dlab_fault *copies = dlab_alloc(world->ctx, shared->count, sizeof *copies);

@@ -16,6 +16,7 @@ int dlab_fleet_open(dlab_fleet *fleet, dlab_work_costs work, dlab_ctx *ctx)
     fleet->hardware = dlab_alloc(ctx, machines, sizeof *fleet->hardware);
     fleet->wires_free_at = dlab_alloc(ctx, (size_t)machines * machines, sizeof *fleet->wires_free_at);
     fleet->site_cuts = dlab_alloc(ctx, machines, sizeof *fleet->site_cuts);
+    fleet->machine_cuts = dlab_alloc(ctx, machines, sizeof *fleet->machine_cuts);
     fleet->read_work = open_work(work.read, ctx);
     fleet->write_work = open_work(work.write, ctx);
     if (fleet->read_work == NULL && fleet->write_work == NULL) return ctx->err.code;
@@ -62,6 +63,6 @@ void dlab_fleet_count_leads(const dlab_fleet *fleet, uint32_t leads[DLAB_FLEET_M
     memset(leads, 0, DLAB_FLEET_MACHINES_MAX * sizeof *leads);
     for (uint32_t tenant = 0; tenant < fleet->tenant_count; tenant++) {
         const uint32_t machine = dlab_tenancy_leader(&fleet->tenants[tenant]);
-        if (machine != DLAB_NO_NODE) leads[machine]++;
+        if (machine != DLAB_NO_NODE && fleet->tenants[tenant].role != DLAB_TENANT_CALLER) leads[machine]++;
     }
 }

@@ -21,7 +21,14 @@ enum { DLAB_FLEET_MACHINES_MAX = 64, DLAB_NO_REPLICA = UINT8_MAX };
     X(DLAB_FSYNCS_SIDE_BY_SIDE, "side by side")
 enum { DLAB_FSYNC_SHARINGS(DLAB_CODE) };
 
+typedef enum dlab_tenant_role {
+    DLAB_TENANT_DESIGN, /* it serves the host's clients */
+    DLAB_TENANT_CALLER, /* it does so by calling a store, which pays the work */
+    DLAB_TENANT_STORE   /* it serves a caller: its group of clients k is on machine k */
+} dlab_tenant_role;
+
 typedef struct dlab_tenancy {
+    dlab_tenant_role role;
     struct dlab_fleet *fleet;
     dlab_world *world;                           /* NULL until it opens */
     uint32_t count;                              /* of replicas */
@@ -46,6 +53,7 @@ typedef struct dlab_fleet {
     bool has_executed;                          /* a tenant has marked a read or a write */
     int64_t *wires_free_at;                     /* [from][to] */
     dlab_site_cuts *site_cuts;                  /* by machine */
+    dlab_site_cuts *machine_cuts;               /* likewise, with a bit for each machine */
     dlab_faults faults;
     /* Tenants take their steps in turn, so they share one list. It is in the arena of the tenant that first
      * needed its size, which outlives the later ones. */
@@ -80,7 +88,14 @@ static inline dlab_tenancy *dlab_world_shared_tenancy(const dlab_world *world)
 static inline bool dlab_world_has_workers(const dlab_world *world)
 {
     const dlab_tenancy *tenancy = dlab_world_tenancy(world);
-    return tenancy != NULL && tenancy->fleet->hardware[0].workers != NULL;
+    return tenancy != NULL && tenancy->role != DLAB_TENANT_CALLER &&
+           tenancy->fleet->hardware[0].workers != NULL;
+}
+
+static inline bool dlab_world_calls_store(const dlab_world *world)
+{
+    const dlab_tenancy *tenancy = dlab_world_tenancy(world);
+    return tenancy != NULL && tenancy->role == DLAB_TENANT_CALLER;
 }
 
 /* The time at which the link between the machines of two replicas is free. */
@@ -100,7 +115,7 @@ static inline bool dlab_tenancy_has_leaders(const dlab_tenancy *tenancy)
 /* The machine that leads a tenant now; DLAB_NO_NODE if none does. */
 uint32_t dlab_tenancy_leader(const dlab_tenancy *tenancy);
 
-/* Count the tenants that each machine leads. */
+/* Count the tenants that each machine leads, without a caller. */
 void dlab_fleet_count_leads(const dlab_fleet *fleet, uint32_t leads[DLAB_FLEET_MACHINES_MAX]);
 
 /* tenant_faults.c: let a tenant's faults be those of the shared machines. `own` is what would carry out its

@@ -121,6 +121,7 @@ static int open_step_outputs(dlab_world *w)
     dlab_outputs *shared = tenancy != NULL ? &tenancy->fleet->outputs : NULL;
     if (shared != NULL && shared->count_max >= count_max && shared->bytes_max >= w->core->bytes_max) {
         w->outputs = *shared;
+        w->outputs.counts_work = counts_work;
         return DLAB_OK;
     }
     if (dlab_world_open_outputs(w, &w->outputs, count_max, w->core->bytes_max)) return w->ctx->err.code;

@@ -112,6 +112,8 @@ typedef struct dlab_trial_component {
     const struct dlab_replica_probe *probe;
     /* Are enough servers running and connected for a write of this key? NULL: the store does not say. */
     bool (*takes_write)(void *arg, dlab_world *w, uint32_t key);
+    /* One of its calls through the port has ended; required if it makes any. */
+    int (*resume)(void *arg, dlab_world *w, void *cookie, const dlab_access *result);
 } dlab_trial_component;
 
 enum { DLAB_TRIAL_PLANNED_MAX = 4 };

@@ -4,6 +4,7 @@
 #include "engine/frame/policy.h"
 #include "engine/protocol/driver.h"
 #include "engine/protocol/hosted/store_internal.h"
+#include "engine/sim/tenants.h"
 
 enum { MACHINES_MAX = 64 }; /* a set of servers has 64 bits */
 enum { SECTOR_BYTES = 512 };
@@ -69,9 +70,13 @@ static void step(const dlab_core *core, uint32_t node, void *state, const dlab_i
 {
     dlab_hosted *hosted = hosted_of(core);
     int code = DLAB_OK;
+    if (in->kind == DLAB_ON_START && hosted->store->calls.service == 0 &&
+        dlab_world_calls_store(&hosted->run->trial.world))
+        (void)dlab_hosted_store_open_calls(hosted);
     if (node >= hosted->servers && node < hosted->servers + hosted->clients)
         code = dlab_hosted_store_client_step(hosted, node, state, in, out);
     else if (node < hosted->servers) code = dlab_hosted_store_server_step(hosted, node, state, in, out);
+    else if (node == hosted->store->calls.service) code = dlab_hosted_store_call_step(hosted, in, out);
     else hosted->store->cluster.step(core, node, state, in, out);
     if (dlab_hosted_propagate(hosted, code) != DLAB_OK) out->count = 0;
 }
@@ -141,6 +146,7 @@ static int serve(dlab_hosted *hosted, const store_params *params, store_metrics 
     adapt_core(hosted);
     run->trial.processing = NULL;
     run->trial.costs = &params->costs;
+    run->trial.component.resume = dlab_hosted_store_resume;
     run->trial.component.probe = &dlab_hosted_store_probe;
     run->trial.clients = &hosted->store->clients;
     if (dlab_trial_run(&run->trial, ctx) == DLAB_OK) {

@@ -33,7 +33,15 @@ typedef struct store_disk {
     DLAB_RING(store_held_output) held;
 } store_disk;
 
+/* The calls of nodes that run over a real store. */
+typedef struct hosted_calls {
+    uint32_t service;               /* the node lin-kv; 0 until the first step, and without such a store */
+    DLAB_RING(const char *) values; /* the JSON text of write k + 1 */
+    struct store_call *free_calls;
+} hosted_calls;
+
 typedef struct hosted_store {
+    hosted_calls calls;
     dlab_hosted_design design;
     dlab_core cluster; /* the hosted core, which takes the steps of servers and services */
     dlab_client_rules clients;
@@ -48,6 +56,11 @@ uint32_t dlab_hosted_store_server(const void *arg, uint32_t node, const dlab_cli
 /* Take a step of a client. */
 int dlab_hosted_store_client_step(dlab_hosted *hosted, uint32_t node, dlab_client *client,
                                   const dlab_input *in, dlab_outputs *out);
+
+/* store_calls.c: prepare lin-kv before any node sends to it, take a step of it, and pass on a result. */
+int dlab_hosted_store_open_calls(dlab_hosted *hosted);
+int dlab_hosted_store_call_step(dlab_hosted *hosted, const dlab_input *in, dlab_outputs *out);
+int dlab_hosted_store_resume(void *hosted, dlab_world *world, void *cookie, const dlab_access *result);
 
 /* store_values.c: the digits of the first written value in a text, or NULL. */
 const char *dlab_hosted_store_find_value(const char *text);

@@ -60,7 +60,7 @@ void dlab_testbed_write_demand(dlab_testbed_design *design, const dlab_pool *poo
                                   .chosen = design->chosen,
                                   .read_path = params->read_path };
 
-    const uint32_t groups = design->sites.groups;
+    const uint32_t groups = design->client_groups;
     const int64_t users = params->clients > 0 ? params->clients : OPEN_LOOP_USERS;
     const double rate = estimate_rate(design, pool);
     const dlab_load_growth growth = dlab_load_growth_of(params->faults, pool, params->duration);
@@ -91,6 +91,7 @@ dlab_testbed_share dlab_testbed_share_of(const dlab_testbed_design *design, uint
     const dlab_testbed_params *params = design->params;
     dlab_testbed_share share = { .machines = dlab_testbed_place(params, &design->sites, shard),
                                  .demand = design->demand };
+    share.machines.role = design->role;
     if (params->shards <= 1) return share;
     dlab_demand *demand = &share.demand;
     demand->keys = (params->keys - shard + params->shards - 1) / params->shards;
@@ -101,7 +102,7 @@ dlab_testbed_share dlab_testbed_share_of(const dlab_testbed_design *design, uint
         part = fmin(1, design->hottest_key * dlab_pow(shard + 1, -params->zipf) + 1 / (double)params->shards);
     demand->read_rate *= part;
     demand->write_rate *= part;
-    const int64_t ample = count_connections(params, 0, design->peak_rate * part, design->sites.groups);
+    const int64_t ample = count_connections(params, 0, design->peak_rate * part, design->client_groups);
     const bool is_limited = params->connections > 0 || params->clients > 0;
     if (!is_limited || ample < demand->connections) demand->connections = ample;
     if (params->clients == 0) return share;
@@ -112,6 +113,6 @@ dlab_testbed_share dlab_testbed_share_of(const dlab_testbed_design *design, uint
     const double enough =
         TIMES_ITS_SHARE * part * (double)params->clients + SPARE_CONNECTIONS / (double)params->shards;
     if (enough < (double)demand->connections)
-        demand->connections = count_connections(params, (int64_t)enough, 0, design->sites.groups);
+        demand->connections = count_connections(params, (int64_t)enough, 0, design->client_groups);
     return share;
 }

@@ -23,16 +23,17 @@ static bool is_store(const dlab_model *model)
            (adapter->replaced_by_calls == NULL || adapter->traits != NULL);
 }
 
-static int refuse_model(const dlab_setup *given, dlab_error *err)
+static int refuse_model(const dlab_testbed_design *design, dlab_error *err)
 {
+    const dlab_setup *given = design->given;
     char stores[DLAB_ERROR_TEXT];
     dlab_appender list = dlab_appender_of(stores, sizeof stores);
     for (const dlab_model *const *model = given->catalogue.built_in; model != NULL && *model != NULL; model++)
         if (is_store(*model)) dlab_append(&list, "%s, ", (*model)->name);
     return dlab_fail(err, DLAB_EINVAL,
-                     "model: %s is not a store that the test bed can host; expected %sor your own component "
+                     "%s: %s is not a store that the test bed can host; expected %sor your own component "
                      "that takes reads and writes",
-                     given->model->name, stores);
+                     design->name, given->model->name, stores);
 }
 
 /* A parameter of the test bed, and the store's parameter of that name. */
@@ -109,7 +110,7 @@ static void impose_terms(const dlab_testbed_design *design, dlab_testbed_share *
             return;
     }
     cancel_load_rows(store);
-    if (dlab_testbed_is_sharded(design->params)) localise_terms(design, share, store, err);
+    if (design->is_shared) localise_terms(design, share, store, err);
 }
 
 /* Return the design fitted to a read path, or NULL with the error set. The parameters that are marked in
@@ -230,7 +231,7 @@ dlab_setup *dlab_testbed_fit_share(const dlab_testbed_design *design, dlab_testb
 {
     dlab_error why = { .code = DLAB_OK };
     dlab_setup *store = fit_store(design, share, design->params->read_path, NONE_DROPPED, pool, &why);
-    if (store == NULL) (void)dlab_fail(err, why.code, "model: %s", why.text);
+    if (store == NULL) (void)dlab_fail(err, why.code, "%s: %s", design->name, why.text);
     return store;
 }
 
@@ -247,17 +248,21 @@ static int check_shards(const dlab_testbed_params *params, const dlab_pool *pool
     return dlab_faults_check_plan(params->faults, (uint32_t)params->nodes, pool, err);
 }
 
-int dlab_testbed_design_open(dlab_testbed_design *design, const dlab_testbed_params *params,
-                             const dlab_pool *pool, dlab_error *err)
+static int open_design(dlab_testbed_design *design, const dlab_testbed_params *params, const dlab_pool *pool,
+                       dlab_error *err)
 {
     design->params = params;
+    design->name = design->role == DLAB_TENANT_STORE ? "store" : "model";
+    design->is_shared = design->role != DLAB_TENANT_DESIGN || dlab_testbed_is_sharded(params);
     design->given = dlab_setup_of(pool, params->model);
     design->fitted = NULL;
     if (design->given == NULL) return dlab_fail(err, DLAB_EINVAL, "model: the design has not been read");
-    if (!is_store(design->given->model)) return refuse_model(design->given, err);
+    if (!is_store(design->given->model)) return refuse_model(design, err);
     if (dlab_sites_read(&design->sites, &params->network, (uint32_t)params->nodes, pool, err))
         return err->code;
-    if (dlab_testbed_is_sharded(params) && check_shards(params, pool, err)) return err->code;
+    design->client_groups =
+        design->role == DLAB_TENANT_STORE ? (uint32_t)params->nodes : design->sites.groups;
+    if (design->is_shared && check_shards(params, pool, err)) return err->code;
     dlab_testbed_write_demand(design, pool);
     design->first = dlab_testbed_share_of(design, 0);
     design->fitted = dlab_testbed_fit_share(design, &design->first, pool, err);
@@ -265,6 +270,40 @@ int dlab_testbed_design_open(dlab_testbed_design *design, const dlab_testbed_par
     if (check_read_path(design, pool, err) == DLAB_OK) return DLAB_OK;
     dlab_testbed_design_close(design);
     return err->code;
+}
+
+int dlab_testbed_design_open(dlab_testbed_design *design, const dlab_testbed_params *params,
+                             const dlab_pool *pool, dlab_error *err)
+{
+    design->role = params->store.count > 0 ? DLAB_TENANT_CALLER : DLAB_TENANT_DESIGN;
+    if (design->role == DLAB_TENANT_DESIGN) return open_design(design, params, pool, err);
+    const dlab_setup *given = dlab_setup_of(pool, params->model);
+    if (given != NULL && !dlab_testbed_runs_nodes(given))
+        return dlab_fail(err, DLAB_EINVAL, "store needs your own nodes as the model, but that is %s",
+                         given->model->name);
+    dlab_testbed_params *own = &design->own_params;
+    *own = *params;
+    own->shards = 0;
+    own->read_path = DLAB_READ_PATH_UNSTATED;
+    own->read_work.kind = own->write_work.kind = own->service.kind = -1;
+    return open_design(design, own, pool, err);
+}
+
+/* Nobody knows what the nodes will ask. A generous guess costs only memory, because stores grow as needed. */
+int dlab_testbed_store_open(dlab_testbed_design *store, const dlab_testbed_design *nodes,
+                            const dlab_testbed_params *params, const dlab_pool *pool, dlab_error *err)
+{
+    enum { CALLS_PER_REQUEST = 8 };
+    double requests = nodes->demand.read_rate + nodes->demand.write_rate;
+    if (params->clients > 0) requests = fmin(requests, (double)params->clients / params->timeout);
+    dlab_testbed_params *own = &store->own_params;
+    *own = *params;
+    own->model = params->store;
+    own->arrival_rate = CALLS_PER_REQUEST * requests;
+    own->read_fraction = 0.5;
+    own->clients = own->connections = 0;
+    store->role = DLAB_TENANT_STORE;
+    return open_design(store, own, pool, err);
 }
 
 void dlab_testbed_design_close(dlab_testbed_design *design) { dlab_setup_close(design->fitted); }
@@ -382,9 +421,9 @@ int dlab_testbed_design_check(const dlab_testbed_design *design, const dlab_pool
             dlab_append(&list, "%s%s", list.length > 0 ? ", " : "", given->params.names[k]);
     if (list.length == 0) return DLAB_OK;
     return dlab_fail(err, DLAB_EINVAL,
-                     "model: the design and the test bed disagree about %s. Set machines, network, load and "
+                     "%s: the design and the test bed disagree about %s. Set machines, network, load and "
                      "faults on the test bed only",
-                     names);
+                     design->name, names);
 }
 
 /* --- Warnings */
@@ -409,7 +448,7 @@ static void warn_of_missing_terms(const dlab_testbed_design *design, dlab_warnin
     }
     if (list.length == 0) return;
     dlab_warn_about(
-        to, DLAB_WARNING_SETTING, "model",
+        to, DLAB_WARNING_SETTING, design->name,
         "%s does not run on equal terms, because it has no parameter for these settings of the test bed: %s",
         design->given->model->name, names);
 }
@@ -425,7 +464,7 @@ static void filter_warning(void *arg, const dlab_warning *warning)
 {
     const warning_filter *filter = arg;
     const dlab_setup *given = filter->design->given;
-    const char *subject = warning->subject + strlen("model.");
+    const char *subject = warning->subject + strlen(filter->design->name) + 1;
     const bool is_of_load = dlab_has_word(given->model->adapter->replaced, subject);
     if (warning->code == DLAB_WARNING_WARMUP || is_of_load) return;
     /* Here a long retry_timeout is the way to switch retries off, and a leader is there from the start. */
@@ -443,7 +482,7 @@ void dlab_testbed_design_warn(const dlab_testbed_design *design, dlab_warnings *
 {
     warning_filter filter = { design, to };
     warn_of_missing_terms(design, to);
-    dlab_part_warnings(design->fitted, "model", &(dlab_warnings){ filter_warning, &filter });
+    dlab_part_warnings(design->fitted, design->name, &(dlab_warnings){ filter_warning, &filter });
 }
 
 /* --- Results */

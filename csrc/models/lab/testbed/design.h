@@ -15,7 +15,12 @@ typedef struct dlab_testbed_share {
 
 /* Its members point to each other, so it must stay where it is. */
 typedef struct dlab_testbed_design {
-    const dlab_testbed_params *params;
+    const char *name; /* of the parameter that holds it */
+    dlab_tenant_role role;
+    const dlab_testbed_params *params; /* the test bed's, or `own_params` */
+    dlab_testbed_params own_params;    /* with a store: what holds for this design */
+    bool is_shared;                    /* its machines have other tenants, or it lacks some of them */
+    uint32_t client_groups;
     dlab_sites sites;
     dlab_terms terms;
     double peak_rate;   /* 1/s; of a closed loop, a generous estimate */
@@ -31,6 +36,9 @@ typedef struct dlab_testbed_design {
  * close. */
 int dlab_testbed_design_open(dlab_testbed_design *design, const dlab_testbed_params *params,
                              const dlab_pool *pool, dlab_error *err);
+/* The same for the parameter `store`, under the nodes of an open design. */
+int dlab_testbed_store_open(dlab_testbed_design *store, const dlab_testbed_design *nodes,
+                            const dlab_testbed_params *params, const dlab_pool *pool, dlab_error *err);
 void dlab_testbed_design_close(dlab_testbed_design *design);
 
 /* demand.c: set the terms, the demand and `hottest_key`, and find the share of a shard. */

@@ -120,5 +120,9 @@ const dlab_field dlab_testbed_param_fields[] = {
     PARAM(workers, .dflt = 1, .min = 1, .max = 1024, .low = 1, .high = 16,
           .when = "read_work or write_work or service", .label = "Workers of a machine",
           .doc = "Number of operations that a machine works on at once. All its groups share one queue."),
+    PARAM(store, .optional = true, .group = "Design", .label = "Store under the nodes",
+          .doc = "Design that runs on the same machines as the nodes in `model`, and answers their calls of "
+                 "lin-kv. It has the "
+                 "shards, the work and the read path. None: lin-kv is an ideal service."),
     DLAB_END,
 };

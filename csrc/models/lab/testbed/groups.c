@@ -92,18 +92,25 @@ int dlab_testbed_generalise_faults(dlab_setup *store, const dlab_field *faults, 
     return DLAB_OK;
 }
 
+static const char SINGLE_SITE[] = "here";
+
+static const char *name_in_map(const dlab_sites *sites, uint32_t site)
+{
+    return sites->count > 0 ? dlab_site_name(sites, site) : SINGLE_SITE;
+}
+
 /* Write the names of sites into a cell of a row of `links`. */
 static int list_sites(dlab_setup *store, dlab_phrase *cell, const dlab_sites *sites, const uint8_t *list,
                       uint32_t count, dlab_error *err)
 {
     size_t size = 0;
-    for (uint32_t k = 0; k < count; k++) size += strlen(dlab_site_name(sites, list[k])) + 1;
+    for (uint32_t k = 0; k < count; k++) size += strlen(name_in_map(sites, list[k])) + 1;
     dlab_ref ref;
     char *text = dlab_tables_add(&store->tables, size, 1, "links", &ref, err);
     if (text == NULL) return err->code;
     dlab_appender names = dlab_appender_of(text, size);
     for (uint32_t k = 0; k < count; k++)
-        dlab_append(&names, "%s%s", k > 0 ? "|" : "", dlab_site_name(sites, list[k]));
+        dlab_append(&names, "%s%s", k > 0 ? "|" : "", name_in_map(sites, list[k]));
     memcpy(cell, &ref, sizeof ref);
     return DLAB_OK;
 }
@@ -116,9 +123,31 @@ static bool localise_machine(int64_t *cell, const dlab_tenancy *group)
     return *cell != DLAB_NO_REPLICA;
 }
 
+/* Put a row in front of `links` that makes it a map with one site. */
+static int add_single_site(dlab_setup *store, const dlab_field *links, dlab_error *err)
+{
+    const dlab_ref old = *table_of(store, links);
+    dlab_link_row *rows = dlab_tables_add(&store->tables, old.count + 1, sizeof *rows, links->name,
+                                          table_of(store, links), err);
+    if (rows == NULL) return err->code;
+    if (old.count > 0) {
+        const dlab_link_row *old_rows = dlab_tables_pool(&store->tables).tables[old.table].rows;
+        memcpy(rows + 1, old_rows + old.first, old.count * sizeof *rows);
+    }
+    for (const dlab_field *column = links->table->columns; column->name != NULL; column++) {
+        const bool is_end = dlab_has_word("from_site to_site", column->name);
+        if (is_end ? dlab_set_field(column, rows, SINGLE_SITE, &store->tables, err)
+                   : dlab_field_set_blank(column, rows, err))
+            break;
+    }
+    return err->code;
+}
+
 int dlab_testbed_localise_links(dlab_setup *store, const dlab_field *links, const dlab_sites *sites,
                                 const dlab_tenancy *group, dlab_error *err)
 {
+    const bool serves_machines = group->role == DLAB_TENANT_STORE;
+    if (serves_machines && sites->count == 0 && add_single_site(store, links, err)) return err->code;
     const uint32_t count = table_of(store, links)->count;
     dlab_link_row *rows = count > 0 ? copy_table(store, links, err) : NULL;
     if (rows == NULL) return err->code;
@@ -140,5 +169,9 @@ int dlab_testbed_localise_links(dlab_setup *store, const dlab_field *links, cons
     for (uint32_t replica = 0; replica < group->count; replica++)
         server_sites[replica] = (uint8_t)dlab_site_of_server(sites, group->machine_of[replica]);
     if (list_sites(store, &map_row->node_sites, sites, server_sites, group->count, err)) return err->code;
-    return list_sites(store, &map_row->client_sites, sites, sites->group_sites, sites->groups, err);
+    if (!serves_machines)
+        return list_sites(store, &map_row->client_sites, sites, sites->group_sites, sites->groups, err);
+    for (uint32_t machine = 0; machine < sites->servers; machine++)
+        server_sites[machine] = (uint8_t)dlab_site_of_server(sites, machine);
+    return list_sites(store, &map_row->client_sites, sites, server_sites, sites->servers, err);
 }

@@ -25,6 +25,12 @@ static inline bool dlab_testbed_is_sharded(const dlab_testbed_params *params)
     return params->shards > 1 || dlab_testbed_group_size(params) < params->nodes;
 }
 
+/* Is this the design of a user's own nodes? */
+static inline bool dlab_testbed_runs_nodes(const dlab_setup *design)
+{
+    return strncmp(dlab_setup_model(design)->name, "nodes.", strlen("nodes.")) == 0;
+}
+
 /* The machines of a shard's group, of which the first leads first. */
 dlab_tenancy dlab_testbed_place(const dlab_testbed_params *params, const dlab_sites *sites, uint32_t shard);
 
@@ -33,7 +39,8 @@ dlab_tenancy dlab_testbed_place(const dlab_testbed_params *params, const dlab_si
 int dlab_testbed_generalise_faults(dlab_setup *store, const dlab_field *faults, uint32_t group_size,
                                    dlab_error *err);
 
-/* Rewrite the table `links` of such a copy for the machines of a group. */
+/* Rewrite the table `links` of such a copy for the machines of a group. The store under nodes gets a group
+ * of clients for each machine. */
 int dlab_testbed_localise_links(dlab_setup *store, const dlab_field *links, const dlab_sites *sites,
                                 const dlab_tenancy *group, dlab_error *err);
 

@@ -82,6 +82,7 @@ typedef struct testbed {
     const dlab_testbed_params *params;
     dlab_testbed_metrics *metrics;
     dlab_testbed_design design;
+    dlab_testbed_design *store; /* NULL: none is open */
     dlab_testbed_shards shards;
     int64_t timeout;
     int64_t first_fault; /* DLAB_NEVER: none has struck */
@@ -106,7 +107,7 @@ typedef struct testbed {
     uint16_t site_of_group[DLAB_SITE_LIST_MAX];
 
     /* shard_results.c */
-    dlab_testbed_shard *shard_rows;
+    dlab_testbed_shard *shard_rows; /* by group */
     dlab_testbed_write *sorted_writes;
     bool has_leaders;
     uint32_t leads[DLAB_TESTBED_NODES_MAX]; /* by machine, the groups that it leads at the end */
@@ -169,6 +170,8 @@ int dlab_testbed_shard_results_open(testbed *bed);
 void dlab_testbed_note_leaders(testbed *bed);
 double dlab_testbed_mean_unavailability(testbed *bed, uint32_t site);
 int dlab_testbed_emit_shards(testbed *bed);
+/* With a store under the nodes, the table has their calls. `port` is that of the test bed. */
+void dlab_testbed_count_call(dlab_port *port, const dlab_node_call *call, int64_t now);
 
 /* readings.c: the run over time. Take the readings that are due at bed->next_reading, and emit the intervals
  * of the series that end by `time`. */

@@ -109,8 +109,8 @@ static int send_request(testbed *bed, int64_t now)
     access->writes = dlab_rng_unit(&bed->request_rng) >= params->read_fraction;
     if (params->zipf > 0) request->key = (uint32_t)dlab_zipf_draw(&bed->keys, &bed->key_rng);
     else request->key = (uint32_t)dlab_rng_below(&bed->key_rng, (uint64_t)params->keys);
-    request->routed.shard = request->key % bed->shards.count;
-    access->key = request->key / bed->shards.count;
+    request->routed.shard = request->key % bed->shards.loaded;
+    access->key = request->key / bed->shards.loaded;
     access->deadline = now + bed->timeout;
     if (dlab_testbed_note_arrival(bed, request) ||
         dlab_testbed_history_add(bed, request, DLAB_HISTORY_INVOKE))

@@ -308,7 +308,8 @@ static uint32_t count_replicas(const dlab_fleet *fleet, uint32_t machine)
     if (!fleet->is_shared) return 1;
     uint32_t replicas = 0;
     for (uint32_t tenant = 0; tenant < fleet->tenant_count; tenant++)
-        replicas += fleet->tenants[tenant].replica_on[machine] != DLAB_NO_REPLICA;
+        replicas += fleet->tenants[tenant].replica_on[machine] != DLAB_NO_REPLICA &&
+                    fleet->tenants[tenant].role != DLAB_TENANT_CALLER;
     return replicas;
 }
 

@@ -22,6 +22,17 @@ static int check_load(const dlab_testbed_design *design, dlab_error *err)
                      params->clients > 0 ? "clients" : "arrival_rate", requests, most_requests(params));
 }
 
+static int check_store(const dlab_testbed_design *nodes, const dlab_testbed_params *params,
+                       const dlab_pool *pool, dlab_error *err)
+{
+    dlab_testbed_design store;
+    if (params->store.count == 0 || dlab_testbed_store_open(&store, nodes, params, pool, err))
+        return err->code;
+    (void)dlab_testbed_design_check(&store, pool, err);
+    dlab_testbed_design_close(&store);
+    return err->code;
+}
+
 static int check(const void *row, const dlab_pool *pool, dlab_error *err)
 {
     const dlab_testbed_params *params = row;
@@ -33,9 +44,10 @@ static int check(const void *row, const dlab_pool *pool, dlab_error *err)
                          "faults has a fault of a disk, but the machines have none: set fsync");
     dlab_testbed_design design;
     if (dlab_testbed_design_open(&design, params, pool, err)) return err->code;
-    const int code = dlab_testbed_design_check(&design, pool, err) ? err->code : check_load(&design, err);
+    if (!dlab_testbed_design_check(&design, pool, err) && !check_load(&design, err))
+        (void)check_store(&design, params, pool, err);
     dlab_testbed_design_close(&design);
-    return code;
+    return err->code;
 }
 
 /* The bed starts with a leader, so only the design's time to recover matters. */
@@ -75,8 +87,8 @@ static void warn_of_heartbeats(const dlab_testbed_design *design, const dlab_poo
         dlab_warn_about(
             to, DLAB_WARNING_SETTING, "shards",
             "the heartbeats of %lld groups alone need at least %.0f %% of the processor of machine %u: "
-            "add machines, or raise model.heartbeat_interval",
-            (long long)params->shards, 100 * share, busiest);
+            "add machines, or raise the heartbeat_interval of the %s",
+            (long long)params->shards, 100 * share, busiest, design->name);
 }
 
 static void warn(const void *row, const dlab_pool *pool, dlab_warnings *to)
@@ -87,6 +99,12 @@ static void warn(const void *row, const dlab_pool *pool, dlab_warnings *to)
     if (dlab_testbed_design_open(&design, params, pool, &ignored)) return;
     dlab_testbed_design_warn(&design, to);
     warn_of_heartbeats(&design, pool, to);
+    dlab_testbed_design store;
+    if (params->store.count > 0 && !dlab_testbed_store_open(&store, &design, params, pool, &ignored)) {
+        dlab_testbed_design_warn(&store, to);
+        warn_of_heartbeats(&store, pool, to);
+        dlab_testbed_design_close(&store);
+    }
     if (params->timeout <= design.terms.round_trip)
         dlab_warn_about(to, DLAB_WARNING_SETTING, "timeout",
                         "timeout = %g s is not above the longest round trip of %.3g s, so requests can fail "

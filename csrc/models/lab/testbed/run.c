@@ -98,9 +98,10 @@ static int open_port(testbed *bed)
     return DLAB_OK;
 }
 
-static void count_violations(testbed *bed, const dlab_setup_result *result)
+static void count_violations(testbed *bed, uint32_t group)
 {
-    const dlab_layout *metrics = &bed->design.fitted->metrics;
+    const dlab_setup_result *result = &bed->shards.results[group];
+    const dlab_layout *metrics = &bed->shards.groups[group].setup->metrics;
     const dlab_field *violations = dlab_layout_find(metrics, "violations", "", NULL);
     if (violations == NULL || violations->type != DLAB_INT) return;
     const int64_t count = (int64_t)dlab_field_number(violations, result->metrics);
@@ -130,20 +131,31 @@ static int run_store(testbed *bed)
     if (code != DLAB_OK) return code;
     if (bed->server.access == NULL)
         return dlab_fail(&ctx->err, DLAB_EINVAL, "%s did not call dlab_port_serve", name);
-    if (dlab_testbed_has_work(bed->params) && bed->succeeded > 0 && !shards->fleet.has_executed)
+    if (dlab_testbed_has_work(bed->design.params) && bed->succeeded > 0 && !shards->fleet.has_executed)
         return dlab_fail(&ctx->err, DLAB_EINVAL,
                          "%s does not mark its reads and writes with dlab_execute, so it cannot pay for "
                          "read_work, write_work or service",
                          name);
     bed->metrics->traits = dlab_testbed_design_traits(&bed->design);
-    for (uint32_t shard = 0; shard < shards->count; shard++) count_violations(bed, &shards->results[shard]);
+    for (uint32_t shard = 0; shard < shards->count; shard++) count_violations(bed, shard);
     return dlab_testbed_emit_design_results(&bed->design, shards->results, ctx);
+}
+
+static int open_store(testbed *bed)
+{
+    dlab_ctx *ctx = bed->ctx;
+    dlab_testbed_design *store = bed->params->store.count > 0 ? dlab_alloc(ctx, 1, sizeof *store) : NULL;
+    if (store != NULL &&
+        dlab_testbed_store_open(store, &bed->design, bed->params, ctx->pool, &ctx->err) == DLAB_OK)
+        bed->store = store;
+    return ctx->err.code;
 }
 
 static int run_design(testbed *bed)
 {
     dlab_ctx *ctx = bed->ctx;
-    if (open_port(bed) || dlab_testbed_shards_open(&bed->shards, &bed->design, &bed->port, ctx) ||
+    if (open_port(bed) || open_store(bed) ||
+        dlab_testbed_shards_open(&bed->shards, &bed->design, bed->store, &bed->port, ctx) ||
         dlab_testbed_monitor_open(bed) || dlab_testbed_readings_open(bed) || dlab_testbed_history_open(bed) ||
         run_store(bed))
         return ctx->err.code;
@@ -179,6 +191,7 @@ int dlab_testbed_run(const void *params, void *metrics, dlab_ctx *ctx)
     if (bed->history.memory != NULL) dlab_history_close(&bed->history);
     dlab_rows_free(&bed->writes, ctx->arena.memory);
     dlab_testbed_shards_close(&bed->shards);
+    if (bed->store != NULL) dlab_testbed_design_close(bed->store);
     dlab_testbed_design_close(&bed->design);
     return code;
 }

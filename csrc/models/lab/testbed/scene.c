@@ -26,7 +26,8 @@ int dlab_testbed_scene_open(testbed *bed)
 
 static bool has_many_leaders(const testbed *bed)
 {
-    return bed->shards.count > 1 && dlab_tenancy_has_leaders(&bed->shards.fleet.tenants[0]);
+    return bed->shards.count > 1 &&
+           dlab_tenancy_has_leaders(&bed->shards.fleet.tenants[bed->shards.first_shard]);
 }
 
 /* Show how many groups each machine leads. */
@@ -58,7 +59,8 @@ void dlab_testbed_show_sites(const testbed *bed)
     for (uint32_t group = 0; group < map->groups; group++)
         dlab_scene_actor(scene, DLAB_FIRST_GROUP_ACTOR + group, DLAB_NOBODY, "clients%s%s",
                          map->count > 0 ? " site=" : "", dlab_site_name(map, dlab_site_of_group(map, group)));
-    if (fleet->is_shared) dlab_scene_value(scene, 0, DLAB_NOBODY, "shard_count", fleet->tenant_count);
+    if (fleet->is_shared && bed->store == NULL)
+        dlab_scene_value(scene, 0, DLAB_NOBODY, "shard_count", fleet->tenant_count);
     if (has_many_leaders(bed)) dlab_scene_value(scene, 0, DLAB_NOBODY, "shows_leaders", 1);
     show_leads(bed, 0);
 }

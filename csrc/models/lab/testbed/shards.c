@@ -1,6 +1,7 @@
 /* See shards.h. The context of the first group gets the errors of all, and counts their steps. */
 #include "models/lab/testbed/shards.h"
 
+#include "engine/containers/pool.h"
 #include "engine/frame/setup_internal.h"
 #include "engine/sim/world_internal.h"
 
@@ -11,7 +12,7 @@ enum { WAITING_FIRST = 16 };
 #if defined(__wasm__) || defined(_WIN32)
 enum { NESTING_BYTES_MAX = 600 << 10, NESTED_GROUPS_MAX = 300 };
 #else
-enum { NESTING_BYTES_MAX = 6 << 20, NESTED_GROUPS_MAX = DLAB_TESTBED_SHARDS_MAX };
+enum { NESTING_BYTES_MAX = 6 << 20, NESTED_GROUPS_MAX = DLAB_TESTBED_SHARDS_MAX + 1 };
 #endif
 
 static dlab_testbed_group *group_of(dlab_port *port) { return (dlab_testbed_group *)port; }
@@ -133,6 +134,25 @@ static int serve_waiting(dlab_testbed_shards *shards, int64_t now)
     return DLAB_OK;
 }
 
+/* Give new calls to the store, and the results of others to the nodes. */
+static int pass_calls(dlab_testbed_shards *shards, int64_t now)
+{
+    dlab_testbed_group *nodes = &shards->groups[0];
+    int code = DLAB_OK;
+    while (code == DLAB_OK && shards->pending_calls.count > 0) {
+        dlab_node_call *call = *dlab_ring_pop(&shards->pending_calls);
+        if (!call->has_ended) {
+            code = pass_to_group(shards, now, &call->routed.access);
+            continue;
+        }
+        enter(nodes);
+        code =
+            leave(nodes, nodes->server.resume(nodes->server.self, now, call->cookie, &call->routed.access));
+        dlab_free_chain_push(&shards->free_calls, next, call);
+    }
+    return code;
+}
+
 static int advance(void *self, int64_t until)
 {
     dlab_testbed_shards *shards = self;
@@ -147,8 +167,9 @@ static int advance(void *self, int64_t until)
         dlab_testbed_group *group = &shards->groups[shard];
         enter(group);
         code = leave(group, group->server.advance(group->server.self, end_of_turn(shards, until)));
-        if (code == DLAB_OK && shards->can_serve_waiting)
-            code = serve_waiting(shards, dlab_world_now(shards->fleet.tenants[shard].world));
+        const int64_t now = dlab_world_now(shards->fleet.tenants[shard].world);
+        if (code == DLAB_OK && shards->can_serve_waiting) code = serve_waiting(shards, now);
+        if (code == DLAB_OK) code = pass_calls(shards, now);
     }
     return code;
 }
@@ -178,27 +199,22 @@ static int on_group_reply(dlab_port *port, int64_t now, dlab_access *access)
 {
     dlab_testbed_group *group = group_of(port);
     dlab_testbed_shards *shards = group->shards;
+    if (number_of(group) >= shards->loaded)
+        return dlab_testbed_end_call(group, now, (dlab_node_call *)access);
     if (shards->limits != NULL) {
         dlab_connection_limit *limit = limit_of(shards, access);
         limit->idle++;
         shards->can_serve_waiting |= limit->waiting.count > 0;
     }
     const int code = shards->port->host->reply(shards->port, now, access);
-    port->has_output = shards->port->has_output || shards->can_serve_waiting;
+    port->has_output |= shards->port->has_output || shards->can_serve_waiting;
     return copy_error(group->ctx, shards->groups[0].ctx, code);
-}
-
-static int on_group_call(dlab_port *port, int64_t now, const dlab_access *access, const dlab_access *cause,
-                         void *cookie)
-{
-    dlab_port *outer = group_of(port)->shards->port;
-    return outer->host->call(outer, now, access, cause, cookie);
 }
 
 static void on_group_effect(dlab_port *port, uint32_t value, bool undone)
 {
     dlab_port *outer = group_of(port)->shards->port;
-    outer->host->effect(outer, value, undone);
+    if (number_of(group_of(port)) < group_of(port)->shards->loaded) outer->host->effect(outer, value, undone);
 }
 
 static int on_group_fault(dlab_port *port, int64_t now, uint32_t row, uint32_t node, bool begins)
@@ -210,8 +226,9 @@ static int on_group_fault(dlab_port *port, int64_t now, uint32_t row, uint32_t n
 /* Spread the groups' first heartbeats over one interval, as if they had started at different times. */
 static int stagger_heartbeats(dlab_testbed_shards *shards)
 {
-    const double interval = dlab_testbed_design_traits(shards->design).heartbeat_interval;
-    for (uint32_t shard = 1; shard < shards->count && isfinite(interval); shard++) {
+    const double interval =
+        dlab_testbed_design_traits(shards->store != NULL ? shards->store : shards->design).heartbeat_interval;
+    for (uint32_t shard = shards->first_shard + 1; shard < shards->count && isfinite(interval); shard++) {
         dlab_world *world = shards->fleet.tenants[shard].world;
         const int code = dlab_world_hasten_timers(world, dlab_ns(interval), (double)shard / shards->count);
         if (code != DLAB_OK) return copy_error(shards->groups[0].ctx, world->ctx, code);
@@ -275,31 +292,46 @@ static int on_group_serve(dlab_port *port, const dlab_server *server, dlab_ctx *
 
 /* --- Running */
 
+static const dlab_testbed_design *design_of(const dlab_testbed_shards *shards, uint32_t group)
+{
+    return group < shards->loaded ? shards->design : shards->store;
+}
+
+/* The number of a group among those of its design. */
+static uint32_t shard_of(const dlab_testbed_shards *shards, uint32_t group)
+{
+    return group < shards->loaded ? group : group - shards->loaded;
+}
+
 /* Fit a group and give it its port. This is not inlined, so that its variables do not stay on the stack. */
 static __attribute__((noinline)) int open_group(dlab_testbed_shards *shards, uint32_t shard)
 {
-    static const dlab_port_host host = { on_group_serve, on_group_reply, on_group_call, on_group_effect,
-                                         on_group_fault };
+    static const dlab_port_host host = { on_group_serve, on_group_reply, dlab_testbed_begin_call,
+                                         on_group_effect, on_group_fault };
     dlab_testbed_group *group = &shards->groups[shard];
-    dlab_testbed_share share = dlab_testbed_share_of(shards->design, shard);
+    const dlab_testbed_design *design = design_of(shards, shard);
+    const uint32_t number = shard_of(shards, shard);
+    dlab_testbed_share share = dlab_testbed_share_of(design, number);
     group->shards = shards;
     group->port = *shards->port;
     group->port.host = &host;
     group->port.demand = share.demand;
     group->port.tenancy = &shards->fleet.tenants[shard];
-    if (shard > 0) {
-        group->port.scene = NULL;
-        group->port.joint_metrics = shards->design->fitted->measured;
+    if (shard > 0) group->port.scene = NULL;
+    if (number > 0) group->port.joint_metrics = design->fitted->measured;
+    if (design == shards->store) {
+        group->port.name = design->name;
+        group->port.ignores_metrics = true;
     }
-    group->setup = shard == 0
-                       ? shards->design->fitted
-                       : dlab_testbed_fit_share(shards->design, &share, shards->ctx->pool, &shards->ctx->err);
+    group->setup = number == 0 ? design->fitted
+                               : dlab_testbed_fit_share(design, &share, shards->ctx->pool, &shards->ctx->err);
     return shards->ctx->err.code;
 }
 
 /* An idle group writes hundreds of rows of a trace in a second, so only the first is traced. */
 static uint32_t tables_of_group(const dlab_testbed_shards *shards, uint32_t shard)
 {
+    if (shard >= shards->loaded) return 0;
     const dlab_table *tables = shards->design->fitted->model->outputs;
     for (int k = 0; shard > 0 && tables != NULL && tables[k].name != NULL; k++)
         if (strcmp(tables[k].name, "trace") == 0) return shards->wanted & ~(1u << k);
@@ -328,24 +360,29 @@ int dlab_testbed_shards_run(dlab_testbed_shards *shards, uint32_t wanted)
 static int open_limits(dlab_testbed_shards *shards)
 {
     const uint32_t count = shards->design->sites.groups;
-    if (!shards->fleet.is_shared || shards->design->params->connections == 0) return DLAB_OK;
+    if (!shards->fleet.is_shared || shards->store != NULL || shards->design->params->connections == 0)
+        return DLAB_OK;
     shards->limits = dlab_alloc(shards->ctx, count, sizeof *shards->limits);
     for (uint32_t k = 0; shards->limits != NULL && k < count; k++)
         shards->limits[k].idle = shards->design->demand.connections / count;
     return shards->ctx->err.code;
 }
 
-int dlab_testbed_shards_open(dlab_testbed_shards *shards, const dlab_testbed_design *design, dlab_port *port,
-                             dlab_ctx *ctx)
+int dlab_testbed_shards_open(dlab_testbed_shards *shards, const dlab_testbed_design *design,
+                             const dlab_testbed_design *store, dlab_port *port, dlab_ctx *ctx)
 {
-    const dlab_testbed_params *params = design->params;
-    const uint32_t count = dlab_testbed_shard_count(params);
+    const dlab_testbed_params *params = store != NULL ? store->params : design->params;
+    const uint32_t first_shard = store != NULL ? 1 : 0;
+    const uint32_t count = first_shard + dlab_testbed_shard_count(params);
     dlab_tenancy *tenants = dlab_alloc(ctx, count, sizeof *tenants);
     dlab_testbed_group *groups = dlab_alloc(ctx, count, sizeof *groups);
     dlab_setup_result *results = dlab_alloc(ctx, count, sizeof *results);
     dlab_heap_entry *heap = dlab_alloc(ctx, count, sizeof *heap);
     if (ctx->err.code != DLAB_OK) return ctx->err.code;
     *shards = (dlab_testbed_shards){ .design = design,
+                                     .store = store,
+                                     .first_shard = first_shard,
+                                     .loaded = store != NULL ? 1 : count,
                                      .ctx = ctx,
                                      .port = port,
                                      .count = count,
@@ -356,11 +393,11 @@ int dlab_testbed_shards_open(dlab_testbed_shards *shards, const dlab_testbed_des
         (dlab_fleet){ .sites = &design->sites,
                       .tenants = tenants,
                       .tenant_count = count,
-                      .is_shared = dlab_testbed_is_sharded(params),
+                      .is_shared = design->is_shared,
                       .fsync_sharing = params->shards > 0 ? params->fsync_sharing : DLAB_FSYNCS_ONE_LOG,
                       .plan = design->first.whole_plan };
     for (uint32_t shard = 0; shard < count; shard++) {
-        tenants[shard] = dlab_testbed_place(params, &design->sites, shard);
+        tenants[shard] = dlab_testbed_share_of(design_of(shards, shard), shard_of(shards, shard)).machines;
         tenants[shard].fleet = &shards->fleet;
     }
     return open_limits(shards) ? ctx->err.code
@@ -369,5 +406,6 @@ int dlab_testbed_shards_open(dlab_testbed_shards *shards, const dlab_testbed_des
 
 void dlab_testbed_shards_close(dlab_testbed_shards *shards)
 {
-    for (uint32_t shard = 1; shard < shards->count; shard++) dlab_setup_close(shards->groups[shard].setup);
+    for (uint32_t shard = shards->first_shard + 1; shard < shards->count; shard++)
+        dlab_setup_close(shards->groups[shard].setup);
 }

@@ -47,6 +47,7 @@ typedef struct dlab_testbed_params {
     int32_t leaders, fsync_sharing;
     dlab_distribution read_work, write_work, service;
     int64_t workers;
+    dlab_model_ref store;
 } dlab_testbed_params;
 
 static inline dlab_work_costs dlab_testbed_work(const dlab_testbed_params *params)
