@@ -236,7 +236,11 @@ def _encode_referenced(field: Field, references: Sequence[Reference], pool: Pool
     texts = [read_bytes(reference, pool)[:-1].decode() or field.default or "" for reference in references]
     distinct: dict[str, int] = {}
     positions = np.array([distinct.setdefault(text, len(distinct)) for text in texts])
-    encode = _encode_setups if field.type == "model" or field.holds_model else _encode_phrases
+    encode = (
+        _encode_setups
+        if field.type == "model" or field.holds_model or field.holds_design
+        else _encode_phrases
+    )
     cells = encode(list(distinct))
     return (_append_set_names(cells, list(distinct)) if field.holds_design else cells).take(positions)
 

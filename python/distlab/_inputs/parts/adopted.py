@@ -40,7 +40,8 @@ def _list_targets(host: Model, name: str, points: Array, has_text: Array) -> lis
     """Return the host's parameters that take an inner model's value, each with a mask of its points."""
     if name != "nodes" or not host._hosts_design:
         return [(name, has_text)]
-    has_shards = count_shards(points) > 0  # then a design runs on the machines of one group
+    # Then a design runs on the machines of one group. Nodes over a store run on all.
+    has_shards = (count_shards(points) > 0) & (points["store"]["count"] == 0)
     return [("nodes", has_text & ~has_shards), ("group_size", has_text & has_shards)]
 
 

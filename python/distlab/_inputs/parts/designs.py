@@ -138,6 +138,8 @@ def list_presets(arguments: Iterable[Mapping[str, object]]) -> list[of_preset.Of
 
 def _split_label(design: object) -> tuple[str, list[str]]:
     """Return the short name of a design, and what it changes in that model or preset."""
+    if design is None or design == "none":  # no store under nodes
+        return "none", []
     text = make_text(design)
     if is_node_design(text):
         from distlab._inputs.parts.node_designs import INTERNAL, split_label

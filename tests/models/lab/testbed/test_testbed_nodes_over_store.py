@@ -92,10 +92,11 @@ def test_the_store_pays_the_work_and_has_the_shards():
 
 
 def test_stores_can_be_compared():
-    stores = ["etcd", dl.setup("consensus.raft", read_mode="lease")]
+    stores = ["etcd", dl.setup("consensus.raft", read_mode="lease"), None]
     sweep = dl.sweep("lab.testbed", model=Proxy, store=stores, arrival_rate=100, duration=2, reps=1)
-    slower, faster = sweep["latency_p50"]
+    slower, faster, _ = sweep["latency_p50"]
     assert slower > faster
+    assert "none" in str(sweep)
 
 
 @pytest.mark.parametrize(
