@@ -165,8 +165,7 @@ const dlab_model dlab_lab_testbed = {
                   "shards. A hash spreads them less evenly.",
           .when = "shards > 1" },
         { .text = "Each group runs the protocol by itself, with heartbeats of its own. Its replicas "
-                  "share their machines' resources and faults. Traces and scenes show the messages of "
-                  "shard 0 only.",
+                  "share their machines' resources and faults.",
           .when = "shards > 1" },
         { .text = "All machines are alike, and clients cost nothing." }),
     .source =
