@@ -371,8 +371,6 @@ int dlab_py_host_init(PyObject *module, dlab_py_state *state)
     if (PyModule_AddObjectRef(module, "Host", state->host) < 0 ||
         dlab_py_node_objects_init(module, state) < 0)
         return -1;
-    if (PyModule_AddStringConstant(module, "HOSTED_STORE", dlab_hosted_store_descriptor()->name) < 0)
-        return -1;
     return PyModule_AddStringConstant(module, "HOSTED", dlab_hosted_descriptor()->name);
 }
 

@@ -15,8 +15,7 @@ typedef struct dlab_py_host {
     PyObject *stage, *step;            /* the object with the callbacks, and its method `step` */
     PyObject *own_stage; /* borrowed: the stage, if `step` is that of StageBase; otherwise NULL */
     PyObject *held;      /* tuple: the invariants, the workload and its options */
-    PyObject *adapter;   /* borrowed, while it runs as a design of the test bed; otherwise NULL */
-    dlab_error *failure; /* the error of that run */
+    PyObject *adapter;   /* borrowed, while it runs in a row of a sweep; otherwise NULL */
     const char **invariants;
     dlab_memory memory;
     dlab_error error;

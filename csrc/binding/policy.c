@@ -2,7 +2,7 @@
 #include "binding/policy.h"
 
 #include "engine/frame/policy.h"
-#include "engine/protocol/hosted/store.h"
+#include "engine/protocol/hosted/hosted.h"
 
 static PyObject *describe_inputs(const dlab_policy_input *input)
 {
@@ -63,8 +63,7 @@ static PyObject *core_decisions(PyObject *module, PyObject *Py_UNUSED(ignored))
     PyObject *found = registered != NULL ? PyDict_New() : NULL;
     for (int k = 0; k < 2; k++)
         for (const dlab_model *const *model = lists[k]; found != NULL && *model != NULL; model++)
-            if (*model != dlab_hosted_store_descriptor() &&
-                add_decisions(state, found, (*model)->params, 0) < 0)
+            if (*model != dlab_hosted_descriptor() && add_decisions(state, found, (*model)->params, 0) < 0)
                 Py_CLEAR(found);
     PyMem_Free(registered);
     return found;

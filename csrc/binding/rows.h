@@ -50,4 +50,8 @@ PyObject *dlab_py_pieces(PyObject *module, PyObject *args);
 enum { DLAB_PY_TAIL_NUMBERS = sizeof(dlab_tail) / sizeof(double) };
 PyObject *dlab_py_tails(PyObject *module, PyObject *args);
 
+/* setups.c: (name of the model, row of parameters, tables); NULL with an exception. */
+PyObject *dlab_py_describe_row(dlab_py_state *state, const char *model, const void *row,
+                               const dlab_pool *pool);
+
 #endif

@@ -21,14 +21,20 @@ static PyObject *tables_of(const dlab_pool *pool)
     return list;
 }
 
+PyObject *dlab_py_describe_row(dlab_py_state *state, const char *model, const void *row,
+                               const dlab_pool *pool)
+{
+    const dlab_py_model_info *info = dlab_py_model_info_of(state, model);
+    PyObject *tables = info != NULL ? tables_of(pool) : NULL;
+    if (tables == NULL) return NULL;
+    return Py_BuildValue("(sNN)", info->model->name, dlab_py_scalar(info->params_dtype, row), tables);
+}
+
 static PyObject *describe_setup(dlab_py_state *state, const dlab_setup *setup)
 {
     dlab_pool pool;
     const void *row = dlab_setup_params(setup, &pool);
-    const dlab_py_model_info *info = dlab_py_model_info_of(state, dlab_setup_model(setup)->name);
-    PyObject *tables = info != NULL ? tables_of(&pool) : NULL;
-    if (tables == NULL) return NULL;
-    return Py_BuildValue("(sNN)", info->model->name, dlab_py_scalar(info->params_dtype, row), tables);
+    return dlab_py_describe_row(state, dlab_setup_model(setup)->name, row, &pool);
 }
 
 static PyObject *core_setup(PyObject *module, PyObject *args)

@@ -23,7 +23,6 @@ VERSION: str
 SETTLING_RUNS: int  # the fewest runs whose settling is tested
 SETTLING_VALUES: int  # the fewest values in each of them
 HOSTED: str  # name of the descriptor of nodes written in Python; not in models()
-HOSTED_STORE: str  # likewise, of such nodes as a design of the test bed
 REPR_TIME_MAX: float  # largest representable time, s
 DISTRIBUTION_DTYPE: np.dtype[Any]
 PART_DTYPE: np.dtype[Any]

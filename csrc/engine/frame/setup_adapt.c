@@ -9,11 +9,11 @@
 #include "engine/frame/setup_internal.h"
 #include "engine/frame/switches.h"
 
-/* The model of nodes in Python has an adapter only for the test bed. */
+/* The model of nodes in Python needs their code, so its name alone is of no use. */
 static bool is_offered(const dlab_model *model)
 {
     return model->name != NULL && dlab_model_adapter(model) != NULL &&
-           strcmp(model->name, "nodes.store") != 0;
+           strcmp(model->name, "nodes.cluster") != 0;
 }
 
 static int not_a_component(const dlab_setup *s, dlab_error *err)

@@ -1,8 +1,9 @@
 """The text form of a user's policy in rows and files: ``Bucket@3f2a9c01(credit=0.1, wait=0.25s)``.
 
 It has the name, a digest of the source, and all arguments, exactly and in SI units, so nothing here needs the
-class. Equal arguments have equal texts: a whole number is written without a point. The core splits settings
-at punctuation and knows no quotes, so punctuation in a text argument is written as an escape.
+class. Equal arguments have equal texts: a whole number is written without a point, unless it is a float for
+nodes. The core splits settings at punctuation and knows no quotes, so punctuation in a text argument is
+written as an escape.
 """
 
 from __future__ import annotations
@@ -71,10 +72,13 @@ def _escape(match: re.Match[str]) -> str:
     return f"\\x{code:02x}" if code < 0x100 else f"\\U{code:08x}"
 
 
-def format_value(value: Value, unit: str | None = None, *, escaped: bool = True) -> str:
-    """Format one argument. A single word is left unquoted, because policies in C read a choice that way."""
+def format_value(value: Value, unit: str | None = None, *, escaped: bool = True, typed: bool = False) -> str:
+    """Format one argument. A single word is left unquoted, because policies in C read a choice that way.
+
+    With `typed`, a float keeps its point.
+    """
     if isinstance(value, tuple):
-        inner = ", ".join(format_value(item, unit, escaped=escaped) for item in value)
+        inner = ", ".join(format_value(item, unit, escaped=escaped, typed=typed) for item in value)
         return f"({inner}{',' if len(value) == 1 else ''})"
     if isinstance(value, str):
         if re.fullmatch(r"[A-Za-z_]\w*", value) and value.lower() not in _WORDS:
@@ -82,7 +86,7 @@ def format_value(value: Value, unit: str | None = None, *, escaped: bool = True)
         return "'" + re.sub(r"[^\w./-]", _escape, value) + "'" if escaped else repr(value)
     if value is None or isinstance(value, bool) or not abs(value) < math.inf:
         return str(value).lower()
-    return repr(_int_if_whole(value)).replace("e+", "e") + UNITS.get(unit or "", "")
+    return repr(value if typed else _int_if_whole(value)).replace("e+", "e") + UNITS.get(unit or "", "")
 
 
 def format(name: str, digest: str, arguments: Mapping[str, Value], units: Mapping[str, str | None]) -> str:
@@ -129,6 +133,8 @@ def parse_value(text: str) -> tuple[Value, str | None]:
         return _WORDS[text.lower()], None
     if match := re.fullmatch(r"([-+]?\d+)((?:\.\d+)?(?:e-?\d+)?)(s|/s|B|B/s)?", text):
         unit = next((unit for unit, written in UNITS.items() if written == match[3]), None)
+        if match[2] == ".0" and not unit:
+            return float(text), None
         return _int_if_whole(float(match[1] + match[2])) if match[2] else int(match[1]), unit
     measured = quantity(text)
     return (_int_if_whole(measured[0]), measured[1]) if measured else (text, None)

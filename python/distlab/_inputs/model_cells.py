@@ -19,6 +19,7 @@ from distlab._base import notices
 from distlab._base.checks import is_nan, naming, short, warn
 from distlab._base.descriptors import Fields, describe
 from distlab._base.late import public
+from distlab._base.node_classes import is_nodes
 from distlab._inputs import dotted
 from distlab._inputs.of_preset import OfPreset
 
@@ -55,7 +56,7 @@ def is_model(value: object) -> bool:
     has_name = isinstance(value, Mapping) and any(
         isinstance(value.get(key), str) for key in ("name", "preset")
     )
-    return has_name or _is_model_instance(value) or is_preset(value)
+    return has_name or _is_model_instance(value) or is_preset(value) or is_nodes(value)
 
 
 def model_text(value: Any, has_callees: bool) -> str | None:
@@ -66,6 +67,8 @@ def model_text(value: Any, has_callees: bool) -> str | None:
         raise TypeError(f"a model is {_WAYS}, not {short(value)}")
     if _is_model_instance(value):
         return str(value.name)
+    if is_nodes(value):
+        return str(public("setup")(value))
     if is_preset(value):
         return _preset_text(value, (), has_callees)
     keywords = dict(value)
@@ -136,7 +139,7 @@ def model_cells(columns: Mapping[str, Sequence[object]]) -> list[object]:
     """Return the column `model` of a table, with each model as text."""
     cells = []
     for k, cell in enumerate(columns["model"]):
-        if isinstance(cell, Mapping) or _is_model_instance(cell):
+        if isinstance(cell, Mapping) or _is_model_instance(cell) or is_nodes(cell):
             name = columns["name"][k] if "name" in columns else None
             with naming(f"service {name}" if isinstance(name, str) else f"row {k}"):
                 cell = model_text(cell, "calls" in columns and names_callees(columns["calls"][k]))

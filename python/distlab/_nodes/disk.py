@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import numpy as np
 
 from distlab import _core
+from distlab._inputs.model import hosted
 from distlab._nodes.message import Message, pack, unpack
 from distlab._nodes.peers import Peers
 
@@ -168,7 +169,7 @@ class VersionedDisk(Disk):
 
 
 class GroupCommitDisk(VersionedDisk):
-    """The test bed's disk.
+    """The disk of ``storage="async"``.
 
     A node keeps running during its writes, so a crash can leave any pending one on disk.
     """
@@ -228,6 +229,15 @@ class UnreadDisk(Disk):
     def finish_checks(self) -> None:
         for name, (value, whole) in self._unchecked.items():
             _encode_attribute(name, value, whole)
+
+
+def choose_kind(active: set[str], storage: object, has_other_crashes: bool) -> type[Disk]:
+    """The fastest kind of disk that behaves correctly if the `active` built-in parameters are set."""
+    if any(hosted().fields[name].group == "Disks" for name in active - {"fsync", "fsync_spread", "storage"}):
+        return Disk
+    if not (has_other_crashes or active & {"faults", "crash_rate"}):
+        return UnreadDisk
+    return GroupCommitDisk if storage == "async" else VersionedDisk
 
 
 def _ends_in_plain_data(value: Any) -> bool:

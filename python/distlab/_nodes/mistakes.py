@@ -9,16 +9,19 @@ import contextlib
 import difflib
 import functools
 import inspect
-from collections.abc import Container, Iterable, Iterator
+from collections.abc import Callable, Container, Iterable, Iterator, Set as AbstractSet
 from numbers import Real
-from types import FunctionType
+from types import CodeType, FunctionType
 from typing import TYPE_CHECKING
 
 from distlab._base import function_source
 from distlab._base.checks import RESERVED, nearest, seconds, short
+from distlab._base.node_classes import UNDER_HOST
 from distlab._base.notices import Notice, about_own_code
 from distlab._base.user_signature import signature_of
 from distlab._core import UnknownNameError
+from distlab._inputs.model import find
+from distlab._nodes import parameters
 from distlab._nodes.node import EVENTS, Node
 
 if TYPE_CHECKING:
@@ -106,7 +109,14 @@ def _find_near_name(name: str, known: Iterable[str], ratio: float = ALIKE) -> st
     return by_bare_name[matches[0]] if matches else None
 
 
-def mentioned(objects: Iterable[object]) -> set[str]:
+def list_reads(objects: Iterable[object]) -> set[str]:
+    """Return the names that this code may read from ``params``. Unlike `mentioned`, it omits attributes."""
+    objects = list(objects)
+    names = mentioned(objects, parameters.list_reads)
+    return mentioned(objects) if parameters.ANY_NAME in names else names
+
+
+def mentioned(objects: Iterable[object], select: Callable[[CodeType], AbstractSet[str]] | None = None) -> set[str]:
     """Return the names in these classes and functions and in those they call, and their string constants."""
     words: set[str] = set()
     todo = list(objects)
@@ -124,7 +134,7 @@ def mentioned(objects: Iterable[object]) -> set[str]:
             todo.append(item.fget if isinstance(item, property) else item.__func__)
         elif isinstance(item, FunctionType):
             function_words = function_source.list_words(item.__code__)
-            words |= function_words
+            words |= select(item.__code__) if select else function_words
             used = [item.__globals__.get(word) for word in function_words]
             used.append(getattr(item, "__wrapped__", None))
             for cell in item.__closure__ or ():
@@ -157,6 +167,22 @@ def assumes_steady_clocks(cluster: Cluster) -> bool:
         with contextlib.suppress(TypeError, ValueError):  # an own parameter may be any text
             value = seconds("clock_jump", value)
     return isinstance(value, Real) and value == 0
+
+
+def refuse_words_of_hosts(cluster: Cluster, names: Iterable[str]) -> None:
+    """Refuse the parameters that have a meaning only on the test bed, unless the nodes read them."""
+    bed = find("lab.testbed").fields
+    words = [name for name in names if name in bed or name in UNDER_HOST]
+    if not (words := [name for name in words if not cluster._reads(name)]):
+        return
+    keywords = {name: f", {name}={short(cluster.params[name], 30)}" for name in words}
+    of_design = "".join(text for name, text in keywords.items() if name not in bed)
+    of_bed = "".join(text for name, text in keywords.items() if name in bed)
+    design = f"dl.setup(cluster{of_design})" if of_design else "cluster"
+    raise UnknownNameError(
+        f"no node reads self.params.{words[0]}, and a cluster by itself has no {' or '.join(words)}; write "
+        f'dl.run("lab.testbed", model={design}{of_bed})'
+    )
 
 
 def check_user_parameters(cluster: Cluster, names: Iterable[str], built_in: Iterable[str]) -> list[Notice]:

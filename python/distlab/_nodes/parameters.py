@@ -7,25 +7,43 @@ reads it, because a large cluster has many parameters that most nodes never read
 from __future__ import annotations
 
 import copy
+import dis
 import functools
 import pickle
 from collections.abc import Callable, Collection, Hashable, Iterator, Mapping, Sequence
+from types import CodeType
 from typing import Any, NoReturn, Self
 
 import numpy as np
 
 from distlab import _core
+from distlab._base import function_source
 from distlab._base.checks import nearest, short
 from distlab._inputs.distribution import Distribution
 
 COPIED_ARRAY_MAX = 65_536  # bytes; all nodes share a larger array, which is read-only
+ANY_NAME = "*"
+
+
+@functools.lru_cache(maxsize=4096)
+def list_reads(code: CodeType) -> frozenset[str]:
+    """The names that a function reads from ``params``; ANY_NAME if it also uses that in another way."""
+    names = set()
+    for inner in function_source.codes(code):
+        steps = [step for step in dis.get_instructions(inner) if step.opname != "EXTENDED_ARG"]
+        for k, step in enumerate(steps[:-1]):
+            if step.argval == "params":
+                use = steps[min(k + 1 + (steps[k + 1].argval == "get"), len(steps) - 1)]
+                is_name = use.opname in ("LOAD_ATTR", "LOAD_METHOD", "LOAD_CONST") and type(use.argval) is str
+                names.add(use.argval if is_name else ANY_NAME)
+    return frozenset(names)
 
 
 class GivenParams:
     """The parameters of a run as they were given.
 
     `own` names those of the user. `reserved` names keywords that mean something to the cluster, but that a
-    node could take for its own. `is_design` is true on the test bed.
+    node could take for its own. `is_design` is true under a host.
     """
 
     def __init__(

@@ -15,6 +15,7 @@ from typing import Literal, NamedTuple
 import numpy as np
 
 from distlab._base.checks import nearest, short
+from distlab._base.node_classes import YIELDING
 from distlab._inputs.model import Model, hosted
 from distlab._inputs.user_code import own_results
 from distlab._inputs.user_code.own import OwnModel
@@ -128,7 +129,7 @@ def _read_class(node_class: type, earlier: Mapping[str, Declared]) -> dict[str, 
         *built_in.metrics.names,
         *built_in.columns.names,
         *built_in.outputs.names,
-        *built_in.fields.names,
+        *(name for name in built_in.fields.names if name not in YIELDING),
     }
     for key, kind in _list_entries(node_class):
         if kind is None or not isinstance(key, str):
@@ -190,6 +191,10 @@ class Recorded:
         if kind == "series":
             self._times.setdefault(name, []).append(true_time)
 
+    def measure(self, warmup: float, duration: float) -> Recorded:
+        """Return the results of the measured time, which the host of the nodes now knows."""
+        return self
+
     def by_key(self) -> dict[str, Result]:
         """The results in the form in which a function returns them."""
         return {key: self._get(name, kind) for name, (key, kind) in self._declaration.results.items()}
@@ -212,3 +217,21 @@ class Recorded:
         if near := nearest(bare_name, list(self._declaration.results)):
             return f"RESULTS does not declare {short(name)}; did you mean {near!r}?"
         return f"declare the result in the class, as in RESULTS = {{{short(name)}: 0}}. Give {FORMS}"
+
+
+class Unmeasured(Recorded):
+    """What nodes record in a graph, which knows the measured time only when its run has ended."""
+
+    def __init__(self, declaration: Declaration) -> None:
+        super().__init__(declaration, 0, 0)
+        self._log: list[tuple[str, float, float]] = []
+
+    def add(self, name: str, value: float, true_time: float) -> None:
+        super().add(name, value, true_time)  # checks the value
+        self._log.append((name, value, true_time))
+
+    def measure(self, warmup: float, duration: float) -> Recorded:
+        measured = Recorded(self._declaration, warmup, duration)
+        for entry in self._log:
+            measured.add(*entry)
+        return measured

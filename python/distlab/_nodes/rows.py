@@ -80,9 +80,10 @@ class Nodes(NodeCode):
                 raise ValueError(f"replay: this row has {argument}={label}; use a cluster that has the same")
         keywords = model.keywords(row, pool)
         settings = {*self.cluster.settings, *params.changed(model, row, pool)} & {*hosted().fields.names}
+        settings -= model.parameters.keys()
         keywords |= {name: _decode_setting(model, name, row, pool) for name in settings}
         keywords["nodes"] = call_values.list_nodes(keywords.pop(CLASSES), int(row["nodes"]))
-        return self.cluster._with_only(keywords)
+        return self.cluster._with_only(keywords, model.parameters)
 
     # Before the first row.
 

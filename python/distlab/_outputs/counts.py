@@ -16,6 +16,7 @@ import numpy as np
 
 from distlab import _core
 from distlab._base.aliases import Array
+from distlab._base.node_classes import REPORTS
 from distlab._inputs import dotted
 from distlab._inputs.model import Model
 from distlab._inputs.parts import cells
@@ -44,6 +45,9 @@ def of_table(rows: Array, offsets: Array, shape: tuple[int, ...]) -> Counts:
         by_owner = np.full((len(owners), size), np.nan)
         by_owner[owner_index, counting_runs] = values
         counts |= {f"{owner.decode()}.{name}": by_owner[k] for k, owner in enumerate(owners) if owner}
+    for marker in [name for name in counts if name.endswith(REPORTS)]:
+        is_sum_of_runs = counts.pop(marker) > 1  # a sum of shares or quantiles means nothing
+        counts[marker.removesuffix(REPORTS)][is_sum_of_runs] = np.nan
     return {name: values.reshape(shape) for name, values in counts.items()}
 
 

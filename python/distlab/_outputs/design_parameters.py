@@ -12,7 +12,7 @@ from typing import Any, NamedTuple, cast
 from distlab import _core
 from distlab._base import units
 from distlab._base.descriptors import Field
-from distlab._base.node_classes import is_node_design
+from distlab._base.node_classes import INTERNAL, is_node_design
 from distlab._inputs import params, setup, setup_text
 from distlab._inputs.distribution import Distribution
 from distlab._inputs.dotted import DESIGN
@@ -91,7 +91,7 @@ def _read_point(result: Rows, point: int) -> Parameters:
         for name, value in (design.defaults | design.others).items()
     }
     if is_node_design(text):
-        from distlab._inputs.parts.node_designs import INTERNAL, split_label
+        from distlab._inputs.parts.node_designs import split_label
 
         store, assignments = split_label(text)
         own = dict(assignment.split("=", 1) for assignment in assignments)

@@ -169,7 +169,7 @@ class Origin:
             lacking = _list_lacking(self.model, rows, pool)
         rows = self._rows(rows)
         tables = self._pool(pool, rows)
-        if writer != _core.VERSION:
+        if writer != _core.VERSION or self.model._can_host:
             from distlab._stored.results import restore_defaults
 
             rows, tables = restore_defaults(self.model, rows, tables, writer, lacking)

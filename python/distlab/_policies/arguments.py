@@ -131,13 +131,15 @@ def column(field: Field, given: Iterable[object]) -> tuple[np.ndarray, np.ndarra
         raise ValueError(f"{field.name}: expected values with one unit and without nan, got {short(given)}")
     if all(isinstance(value, bool) for value in values):
         return np.array(values), np.array(values)
-    texts = np.array([policy_text.format_value(value, unit) for value in values])
+    typed = bool(field.get("keeps_text"))
+    texts = np.array([policy_text.format_value(value, unit, typed=typed) for value in values])
     present = [value for value in values if value is not None]
     if present and all(is_number(value) and not 2**53 < abs(value) < math.inf for value in present):
         numbers = np.array(
             [math.nan if value is None else value for value in values], float if unit else None
         )
-        return numbers if unit == field.unit else texts, numbers
+        loses_types = typed and numbers.dtype == float and any(type(value) is int for value in present)
+        return numbers if unit == field.unit and not loses_types else texts, numbers
     shown = (v if isinstance(v, str) else policy_text.format_value(v, unit, escaped=False) for v in values)
     return texts, np.array(list(shown))
 

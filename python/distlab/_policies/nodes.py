@@ -1,6 +1,8 @@
-"""Describe a node class for the test bed as a PolicyClass, so that it is stored and sent like a policy."""
+"""Describe a node class for a host as a PolicyClass, so that it is stored and sent like a policy."""
 
 from __future__ import annotations
+
+from collections.abc import Mapping
 
 from distlab._base.checks import short
 from distlab._base.late import public
@@ -22,6 +24,13 @@ def read_class(code: object) -> PolicyClass:
                 f'{code.__name__}.{name} must be a state that nodes show, such as "leader", or None for the '
                 f"nearest node, not {short(state)}"
             )
+    return describe_class(code, public("Cluster")._design_adapter.list_columns(code))
+
+
+def describe_class(code: type, columns: Mapping[str, str | None]) -> PolicyClass:
+    """Describe a class whose runs report these columns, each of which has a unit or None."""
     reach = once(Reach, code)
-    name = name_of(code)
-    return PolicyClass(name, reach.digest, NODE, code, {}, (), {}, parts=reach.parts, shared=reach.shared)
+    units = {name: unit for name, unit in columns.items() if unit}
+    return PolicyClass(
+        name_of(code), reach.digest, NODE, code, {}, tuple(columns), units, parts=reach.parts, shared=reach.shared
+    )

@@ -132,7 +132,7 @@ class Scene(PlayedInPage):
         self._design = default_design.design(self._take) if design is None else design
         if recording.components():
             self._design = self._design | self._design["system"]
-        if "hosted" in self._design and recording.outcome_text(_design.HOSTED) == _core.HOSTED_STORE:
+        if "hosted" in self._design and recording.outcome_text(_design.HOSTED) == _core.HOSTED:
             self._design = _design.for_nodes(self._design, default_design.design(self._take))
         # Keep the designs of all guest models if the example has controls, since a control may switch the
         # guest.

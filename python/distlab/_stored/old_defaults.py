@@ -18,7 +18,7 @@ from distlab._base.descriptors import Field
 from distlab._inputs import design, lengths, phrase, recipe, setup, setup_text
 from distlab._inputs.call import find_with
 from distlab._inputs.model import Model, find, models
-from distlab._stored import client_rate, releases
+from distlab._stored import client_rate, node_designs, releases
 from distlab._stored.releases import ALONE, ANY_MODEL, COMPONENT, DESIGN, Change
 
 Settings = list[tuple[str, str]]  # names with their texts, in order; a name may end in the + of +=
@@ -80,6 +80,7 @@ def restore_setup(text: str, release: str, place: str = ALONE, variations: Seque
 
     `variations` are lists of changes with which it also runs. A text that names no known model stays.
     """
+    text = node_designs.rename(text)
     if client_rate.means_pace(None, release):
         text, variations = client_rate.rename((text, list(variations)))
     if not releases.list_changes(release):

@@ -11,7 +11,7 @@
 - Up to 0.5.0, a file does not say which version wrote it, and neither does a pickled study or scene.
   A result lacks `chosen` and `preset`, so only the values that differ from the defaults count as chosen.
   Its `client_rate` is today's `client_pace`; see the module `client_rate`. Its verdicts are codes with 0
-  for yes; see the module `verdicts`.
+  for yes; see the module `verdicts`. Its classes of nodes have a model of their own; see `node_designs`.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ import numpy as np
 from distlab._base.aliases import Array, JsonObject
 from distlab._base.notices import Notice
 from distlab._inputs.model import Model
-from distlab._stored import client_rate, clusters, format2, releases, verdicts
+from distlab._stored import client_rate, clusters, format2, node_designs, releases, verdicts
 
 FIRST_RELEASE = "0.1.0"  # its pickles have no version
 
@@ -104,7 +104,7 @@ def restore_defaults(
     today's defaults.
     """
     release = release or releases.UNSTAMPED
-    if not releases.list_changes(release):
+    if not releases.list_changes(release) and not node_designs.is_in_pool(pool):
         return rows, pool
     from distlab._stored.old_rows import restore_rows  # a file whose defaults all hold does not need it
 

@@ -1,4 +1,4 @@
-"""The trace of a class of nodes on the test bed.
+"""The trace of a class of nodes on the test bed or in a graph.
 
 Its rows refer to names and message bodies that only the host of the run knows. So the run is repeated with a
 host that stays open until they have been read.
@@ -21,6 +21,8 @@ if TYPE_CHECKING:
 class OpenStage(Protocol):
     """The nodes of a run that has ended."""
 
+    name: str  # of their service; "model" on the test bed
+
     def read_trace(self, rows: Array, about: JsonObject) -> Trace:
         """Return the trace with these rows."""
 
@@ -32,16 +34,16 @@ class OpenStage(Protocol):
 open_stages: ContextVar[list[OpenStage] | None] = ContextVar("open_stages", default=None)
 
 
-def read_trace(run: Run, kept_rows: Array, about: JsonObject) -> Trace:
-    """Return the trace of a test bed's run, for the time that its kept rows cover."""
-    start_code = data.Names(_core.trace_schema(_core.HOSTED_STORE) or {}).code["start"]
+def read_trace(run: Run, name: str, kept_rows: Array, about: JsonObject) -> Trace:
+    """Return the trace of the nodes with this name in a host's run, for the time that the kept rows cover."""
+    start_code = data.Names(_core.trace_schema(_core.HOSTED) or {}).code["start"]
     times = kept_rows["time"][kept_rows["type"] != start_code]
     window = (float(times[0]), float(times[-1])) if times.size and times[0] < times[-1] else True
     stages: list[OpenStage] = []
     token = open_stages.set(stages)
     try:
-        rows = run.replay(trace=window).tables["model.trace"]
-        return stages[0].read_trace(rows, about)
+        rows = run.replay(keep=[f"{name}.trace"], trace=window).tables[f"{name}.trace"]
+        return next(stage for stage in stages if stage.name == name).read_trace(rows, about)
     finally:
         open_stages.reset(token)
         for stage in stages:

@@ -92,7 +92,7 @@ static int count_clients(dlab_hosted *hosted)
     const int64_t nodes = hosted->p.nodes, wanted = hosted->p.clients;
     hosted->servers = (uint32_t)nodes;
     hosted->clients = (uint32_t)wanted;
-    if (hosted->store != NULL) return DLAB_OK; /* the test bed's connections are the clients */
+    if (hosted->store != NULL) return DLAB_OK; /* the host's connections are the clients */
     if (wanted > 0 && hosted->workload == NULL)
         return dlab_hosted_fail(hosted, DLAB_EINVAL, "clients = %lld has no effect without a workload",
                                 (long long)wanted);

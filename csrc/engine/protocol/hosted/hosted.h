@@ -94,7 +94,8 @@ typedef struct dlab_hosted_host {
 dlab_hosted *dlab_hosted_open(const dlab_hosted_host *host, dlab_error *err);
 void dlab_hosted_close(dlab_hosted *hosted);
 
-/* The model's parameters, metrics and tables ("trace", "history", "series" and "results"). It cannot run. */
+/* The model's parameters, metrics and tables ("trace", "history", "series" and "results"). It runs only as
+ * a component; see store.h. */
 const dlab_model *dlab_hosted_descriptor(void);
 /* A copy of the descriptor that runs with this host, on one thread. */
 const dlab_model *dlab_hosted_model(dlab_hosted *hosted);
@@ -132,7 +133,7 @@ int dlab_hosted_show(dlab_hosted *hosted, const char *lane, size_t length);
 int dlab_hosted_agree(dlab_hosted *hosted, const char *statement, size_t length);
 
 /* End the run. Like a message, this waits for the writes and the work before it, and a crash in that time
- * undoes it. Not for designs of the test bed. */
+ * undoes it. A component only warns that its host goes on. */
 int dlab_hosted_stop(dlab_hosted *hosted);
 
 /* The bytes that this server persisted last, even if they are not durable yet. A host needs them to update

@@ -24,6 +24,7 @@ enum {
 enum { NOTE_TEXT, NOTE_WRITE, NOTE_STATEMENT, NOTE_STOP };
 enum { LIST_MESSAGES, LIST_TIMERS, LIST_NOTES, LIST_LANES };
 enum { BROKEN_NONE, BROKEN_INVARIANT, BROKEN_WORKLOAD };
+enum { STORAGE_SYNC, STORAGE_ASYNC };
 enum { INVARIANTS_MAX = 250 }; /* limit for the host and the workload together */
 
 /* Payloads. A message carries the key of its body, and a NOTE_TEXT the key of its text. A NOTE_WRITE precedes
@@ -48,9 +49,16 @@ typedef struct hosted_params {
     int64_t nodes, clients;
     double client_rate, client_pace, op_timeout;
     dlab_disks disks;
-    dlab_distribution processing;
+    dlab_costs costs;
     dlab_trial_params trial;
     double sample_interval;
+    int32_t storage; /* STORAGE_* */
+
+    /* Only for a component (store.h). */
+    int32_t node_class;
+    dlab_phrase node_classes, node_extras;
+    double value_size, retry_timeout;
+    dlab_driver driver;
 } hosted_params;
 
 /* The number of clients of a run with a workload, also if the parameter is None. */
@@ -159,6 +167,8 @@ typedef struct hosted_run {
     DLAB_TYPED_ROWS(hosted_sample) samples; /* in the order in which the requests ended */
     int unsettled; /* the invariant that had to hold in the end and does not; -1: none */
     dlab_majority_test majority;
+    struct store_disk *disks; /* of the servers; NULL: their writes need no bookkeeping (store_disk.c) */
+    dlab_core plain;          /* the core whose servers wait for their disks, and whose clients are its own */
 } hosted_run;
 
 /* The step of a server under way. */
@@ -199,7 +209,7 @@ struct dlab_hosted {
     hosted_params p;
     uint32_t servers, clients;
     hosted_run *run;            /* NULL: none is under way */
-    struct hosted_store *store; /* NULL unless it is a design of the test bed (store.h) */
+    struct hosted_store *store; /* NULL unless it is a component (store.h) */
     dlab_core core;
     hosted_step step;
     dlab_buffer names; /* rows of DLAB_HOSTED_NAME_BYTES */
@@ -289,9 +299,6 @@ void dlab_hosted_measured(void *arg, dlab_world *world, int64_t end);
 int dlab_hosted_heal(void *arg, dlab_world *world);
 /* Begin the open load, if there is a client_rate. The world is open. */
 int dlab_hosted_begin_load(dlab_hosted *hosted, dlab_world *world);
-
-/* Refuse a fault plan in which a row sets `message`: hosted messages have no numbers (hosted_model.c). */
-int dlab_hosted_check_faults(dlab_ref faults, const dlab_pool *pool, dlab_error *err);
 
 /* Fill in the trial of a run that has begun (hosted_run.c). */
 int dlab_hosted_prepare_trial(dlab_hosted *hosted);

@@ -1,6 +1,7 @@
 /* See hosted.h. The descriptor: parameters, metrics and tables of a simulation of hosted nodes. */
 #include "engine/protocol/client_load.h"
-#include "engine/protocol/hosted/hosted_internal.h"
+#include "engine/protocol/driver.h"
+#include "engine/protocol/hosted/store_internal.h"
 
 #include "engine/protocol/trial_rules.h"
 #include "engine/sim/network_links.h"
@@ -31,12 +32,21 @@ static const dlab_field trial_fields[] = {
     DLAB_END,
 };
 
+static const dlab_field driver_fields[] = {
+    DLAB_DRIVER_FIELD(.choices = DLAB_NAMES(DLAB_GENERAL_DRIVERS), .dflt = DLAB_DRIVER_IDEAL,
+                      .doc = DLAB_DRIVER_DOC),
+    DLAB_RESEND_FIELD,
+    DLAB_END,
+};
+
+static const char *const storages[] = { [STORAGE_SYNC] = "sync", [STORAGE_ASYNC] = "async", NULL };
+static const char *const no_class[] = { "none", NULL };
+
+#define UNDER_HOST "node_class != none"
 static const dlab_field param_fields[] = {
     DLAB_FIELD(hosted_params, nodes, .dflt = 3, .min = 1, .max = SERVERS_MAX, .low = 1, .high = 25,
                .group = "Nodes", .doc = "Number of servers."),
-    DLAB_FIELD(hosted_params, processing, DLAB_TIME, .optional = true, .low = 1e-6, .high = 0.01,
-               .label = "Processing time",
-               .doc = "Time a server or a service takes for a message or timer. None: no time."),
+    DLAB_GROUP(hosted_params, costs, dlab_cost_fields),
     DLAB_FIELD(hosted_params, clients, .dflt = 0, DLAB_OFF(0), .min = 1, .max = HOSTED_CLIENTS_MAX, .low = 1,
                .high = 50, .log_scale = true, .group = "Clients",
                .doc = "Number of clients. Each asks one server and has at most one operation in progress. "
@@ -51,6 +61,24 @@ static const dlab_field param_fields[] = {
     DLAB_GROUP(hosted_params, trial, trial_fields),
     DLAB_FIELD(hosted_params, sample_interval, DLAB_TIMER, .dflt = 0.1, .low = 0.01, .high = 10,
                .when = "keep = series", .doc = "Time that one row of the output table series covers."),
+    DLAB_FIELD(hosted_params, storage, .is_assumption = true, .choices = storages,
+               .group = "Disks", .label = "Storage mode",
+               .doc =
+                   "sync: a server waits for each of its writes; async: it goes on with its next input, so "
+                   "that writes share an fsync, and only its messages wait for the writes before them."),
+    DLAB_FIELD(hosted_params, node_class, .choices = no_class, DLAB_DECIDES(dlab_hosted_decision),
+               .group = "On the test bed or in a graph", .doc = "Class of the nodes, with its parameters."),
+    DLAB_FIELD(hosted_params, node_classes, .optional = true, .when = UNDER_HOST,
+               .doc = "Class of each machine. None: all have the same."),
+    DLAB_FIELD(hosted_params, node_extras, .optional = true, .when = UNDER_HOST,
+               .doc = "Name of a cluster's invariants, and of its parameters that have no form as text."),
+    DLAB_FIELD(hosted_params, value_size, .unit = "byte", .dflt = 100, .min = 1, .max = 1e7,
+               .when = UNDER_HOST, .doc = "Size of a value, in messages and on disks."),
+    DLAB_FIELD(hosted_params, retry_timeout, .unit = "s", .display = "ms", DLAB_OFF(0), .min = 1e-3,
+               .max = 1e6, .low = 0.05, .high = 10, .log_scale = true, .when = UNDER_HOST,
+               .doc = "Time without a reply after which a client may send its request again, with the same "
+                      "msg_id. None: it sends a request once."),
+    DLAB_GROUP(hosted_params, driver, driver_fields, .when = UNDER_HOST),
     DLAB_END,
 };
 
@@ -166,7 +194,7 @@ static const dlab_table tables[] = {
     { .name = NULL },
 };
 
-int dlab_hosted_check_faults(dlab_ref faults, const dlab_pool *pool, dlab_error *err)
+static int check_faults(dlab_ref faults, const dlab_pool *pool, dlab_error *err)
 {
     for (uint32_t k = 0; k < faults.count; k++) {
         const dlab_fault_row *row =
@@ -196,7 +224,7 @@ static int check(const void *row, const dlab_pool *pool, dlab_error *err)
     if (params->trial.warmup >= params->trial.duration)
         return dlab_fail(err, DLAB_EINVAL, "warmup = %g s is not below duration = %g s", params->trial.warmup,
                          params->trial.duration);
-    if (dlab_hosted_check_faults(params->trial.faults, pool, err)) return err->code;
+    if (check_faults(params->trial.faults, pool, err)) return err->code;
     const int64_t all = params->nodes + dlab_hosted_client_count(params) + DLAB_STORE_COUNT;
     /* Tables cannot name the nodes from DLAB_NODES_MAX on, so the check of a trial need not know of them. */
     return dlab_trial_check(&params->trial, params->nodes, all < DLAB_NODES_MAX ? all : DLAB_NODES_MAX, pool,
@@ -212,15 +240,6 @@ static double steps(const void *row, const dlab_pool *pool)
     return (params->trial.duration + params->trial.heal_time / 2) * rate * 5 * (double)(2 + params->nodes);
 }
 
-/* The descriptor's own `run`. dlab_hosted_open replaces it in its copy. */
-static int refuse(const void *params, void *metrics, dlab_ctx *ctx)
-{
-    (void)params;
-    (void)metrics;
-    return dlab_fail(&ctx->err, DLAB_EINVAL,
-                     "a cluster cannot run without the code of its nodes; use cluster.run(seed=...)");
-}
-
 static const dlab_trace_schema schema = { .roles =
                                               (const char *const[]){ "server", "client", "service", NULL } };
 
@@ -234,7 +253,7 @@ static const dlab_model descriptor = {
     .source = "Kingsbury, Maelstrom (github.com/jepsen-io/maelstrom): messages, workloads and services",
     .headline = "x=loss y=availability",
     .failures = "violations stuck 1-availability",
-    .leaves_out = "changes of membership, and writes to disk that the node does not wait for",
+    .leaves_out = "changes of membership, and replies that do not wait for the writes before them",
     .rules =
         DLAB_RULES(DLAB_RULE_CLOSED_LOOP("not client_rate"),
                    { .text = "The time that a node's code takes on your computer is not simulated time." },
@@ -247,7 +266,8 @@ static const dlab_model descriptor = {
     .trace = &schema,
     .check = check,
     .steps = steps,
-    .run = refuse,
+    .run = dlab_hosted_serve, /* dlab_hosted_open replaces it in its copy */
+    .adapter = &dlab_hosted_adapter,
     .conditions = conditions,
     .results_version = 2,
 };

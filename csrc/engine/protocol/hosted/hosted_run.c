@@ -95,12 +95,11 @@ static void mark_nodes(dlab_hosted *hosted, const dlab_world *world)
     }
 }
 
-/* On the test bed, outputs that wait for a group commit are queued outside the world, so mark them
- * separately. */
+/* Outputs that wait for a group commit are queued outside the world, so mark them separately. */
 static void mark_held_outputs(dlab_hosted *hosted)
 {
-    if (hosted->store == NULL || hosted->store->disks == NULL) return;
-    for (const store_disk *disk = hosted->store->disks; disk < hosted->store->disks + hosted->servers; disk++)
+    if (hosted->run->disks == NULL) return;
+    for (const store_disk *disk = hosted->run->disks; disk < hosted->run->disks + hosted->servers; disk++)
         for (size_t k = 0; k < disk->held.count; k++)
             mark(hosted, payload_key(&dlab_ring_at(&disk->held, k)->output.message));
 }
@@ -440,12 +439,18 @@ int dlab_hosted_prepare_trial(dlab_hosted *hosted)
     run->sweep_at = SWEEP_BYTES_MIN;
     hosted->core.check = check;
     dlab_hosted_state_assumptions(hosted);
+    dlab_hosted_open_disks(hosted);
+    /* A world keeps no meters for machines that nobody asks about and that have no limit but their speed. */
+    const dlab_costs *costs = &hosted->p.costs;
+    const bool has_card = costs->node_bandwidth > 0 && isfinite(costs->node_bandwidth);
+    const bool has_machines = hosted->store != NULL || run->disks != NULL || has_card;
     run->trial = (dlab_trial){ .params = &hosted->p.trial,
                                .core = &hosted->core,
                                .servers = hosted->servers,
                                .services = hosted->core.nodes - hosted->servers - hosted->clients,
                                .disks = &hosted->p.disks,
-                               .processing = &hosted->p.processing,
+                               .processing = has_machines ? NULL : &costs->processing,
+                               .costs = has_machines ? costs : NULL,
                                .linearizable = -1,
                                .progress = -1,
                                .arg = hosted,
@@ -456,7 +461,7 @@ int dlab_hosted_prepare_trial(dlab_hosted *hosted)
                                .shows_following = true, /* the trace keeps the bodies that it names */
                                .parks_timers = true,
                                .sparse_links = true };
-    return DLAB_OK;
+    return ctx->err.code;
 }
 
 static int simulate(dlab_hosted *hosted, hosted_run *run)

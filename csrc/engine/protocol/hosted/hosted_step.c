@@ -151,8 +151,12 @@ int dlab_hosted_stop(dlab_hosted *hosted)
 {
     static const char text[] = "it stops the run";
     if (dlab_hosted_may_act(hosted)) return hosted->err.code;
-    if (hosted->store != NULL)
-        return dlab_hosted_fail(hosted, DLAB_EINVAL, "a node cannot stop the test bed");
+    if (hosted->store != NULL) {
+        dlab_happened(hosted->run->ctx, "node_class", true,
+                      "the host decides how long a run lasts, so it goes on after self.stop(); use "
+                      "dl.Cluster for that");
+        return DLAB_OK;
+    }
     const dlab_piece *note = dlab_hosted_piece(hosted, 0, text, sizeof text - 1);
     if (note == NULL) return hosted->err.code;
     dlab_remark(hosted->step.out, NOTE_STOP, 0, note->key);

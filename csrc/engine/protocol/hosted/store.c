@@ -1,67 +1,12 @@
-/* See store.h. The descriptor, the adapter, and a run. */
+/* See store.h. The adapter, and a run as a component. */
 #include <distlab/setup.h>
 
 #include "engine/frame/policy.h"
-#include "engine/protocol/driver.h"
 #include "engine/protocol/hosted/store_internal.h"
 
 enum { MACHINES_MAX = 64 }; /* a set of servers has 64 bits */
-enum { SECTOR_BYTES = 512 };
 
-typedef struct store_params {
-    int32_t node;
-    dlab_phrase classes;
-    int64_t nodes;
-    double value_size, retry_timeout;
-    dlab_distribution fsync;
-    dlab_costs costs;
-    dlab_clients clients;
-    dlab_trial_params trial;
-    double fsync_spread;
-    dlab_driver driver;
-} store_params;
-
-typedef struct store_metrics {
-    int64_t violations;
-} store_metrics;
-
-static const dlab_decision node_decision = { .name = "node", .doc = "All that a server does." };
-
-static const dlab_field driver_fields[] = {
-    DLAB_DRIVER_FIELD(.choices = DLAB_NAMES(DLAB_GENERAL_DRIVERS), .dflt = DLAB_DRIVER_IDEAL,
-                      .doc = DLAB_DRIVER_DOC),
-    DLAB_RESEND_FIELD,
-    DLAB_END,
-};
-
-static const dlab_field param_fields[] = {
-    DLAB_FIELD(store_params, node, .choices = (const char *const[]){ "none", NULL },
-               DLAB_DECIDES(node_decision), .group = "Nodes",
-               .doc = "Class of the nodes, with its parameters."),
-    DLAB_FIELD(store_params, classes, .optional = true,
-               .doc = "Class of each machine. None: all have the same."),
-    DLAB_FIELD(store_params, nodes, .dflt = 3, .min = 1, .max = MACHINES_MAX, .doc = "Number of machines."),
-    DLAB_FIELD(store_params, value_size, .unit = "byte", .dflt = 100, .min = 1, .max = 1e7,
-               .doc = "Size of a value, in messages and on disks."),
-    DLAB_FIELD(store_params, fsync, DLAB_TIME, .optional = true,
-               .doc = "Time an fsync takes. None: no time."),
-    DLAB_GROUP(store_params, costs, dlab_cost_fields),
-    DLAB_GROUP(store_params, clients, dlab_client_fields),
-    DLAB_FIELD(store_params, retry_timeout, .unit = "s", .display = "ms", DLAB_OFF(0), .min = 1e-3,
-               .max = 1e6, .low = 0.05, .high = 10, .log_scale = true,
-               .doc = "Time without a reply after which a client may send its request again, with the same "
-                      "msg_id. None: it sends a request once."),
-    DLAB_GROUP(store_params, trial, dlab_trial_fields),
-    DLAB_FIELD(store_params, fsync_spread, DLAB_FSYNC_SPREAD),
-    DLAB_GROUP(store_params, driver, driver_fields),
-    DLAB_END,
-};
-
-static const dlab_field metric_fields[] = {
-    DLAB_FIELD(store_metrics, violations, DLAB_COUNTED, .label = "Invariant violations",
-               .doc = "Number of times that the nodes disagreed."),
-    DLAB_END,
-};
+const dlab_decision dlab_hosted_decision = { .name = "node", .doc = "All that a server does." };
 
 /* --- The core */
 
@@ -72,7 +17,7 @@ static void step(const dlab_core *core, uint32_t node, void *state, const dlab_i
     if (node >= hosted->servers && node < hosted->servers + hosted->clients)
         code = dlab_hosted_store_client_step(hosted, node, state, in, out);
     else if (node < hosted->servers) code = dlab_hosted_store_server_step(hosted, node, state, in, out);
-    else hosted->store->cluster.step(core, node, state, in, out);
+    else hosted->run->plain.step(core, node, state, in, out);
     if (dlab_hosted_propagate(hosted, code) != DLAB_OK) out->count = 0;
 }
 
@@ -87,10 +32,14 @@ static bool relabel(const dlab_core *core, dlab_record *record)
     return dlab_hosted_relabel(core, record);
 }
 
-static int open_clients(dlab_hosted *hosted, const store_params *params, dlab_ctx *ctx)
+static int open_clients(dlab_hosted *hosted, dlab_ctx *ctx)
 {
+    const hosted_params *params = &hosted->p;
+    dlab_trial_params fitted_already = params->trial;
+    dlab_clients clients = { .op_timeout = params->op_timeout };
+    if (dlab_trial_fit(&fitted_already, &clients, 0, &ctx->port->demand, &ctx->err)) return ctx->err.code;
     dlab_client_rules *rules = &hosted->store->clients;
-    *rules = dlab_client_rules_of(&params->clients, hosted->servers);
+    *rules = dlab_client_rules_of(&clients, hosted->servers);
     rules->retry_ns = dlab_ns(params->retry_timeout);
     rules->reads_anywhere = rules->writes_anywhere = true;
     rules->timers = STORE_CLIENT_TIMERS;
@@ -107,7 +56,6 @@ static void adapt_core(dlab_hosted *hosted)
 {
     dlab_core *core = &hosted->core;
     const size_t client_bytes = dlab_client_bytes(&hosted->store->clients);
-    hosted->store->cluster = *core;
     if (client_bytes > core->state_bytes) core->state_bytes = client_bytes;
     core->first_small = hosted->servers;
     core->small_bytes = core->state_bytes;
@@ -118,155 +66,161 @@ static void adapt_core(dlab_hosted *hosted)
 
 /* --- A run */
 
-/* Run the hosted nodes as the test bed's store, and count their disagreements. */
-static int serve(dlab_hosted *hosted, const store_params *params, store_metrics *metrics, hosted_run *run)
+/* The built-in stores commit in groups, so say when a design that has not chosen its storage loses by it. */
+static void report_waiting(const dlab_hosted *hosted)
+{
+    const double NOTABLE_SHARE = 0.3;
+    const hosted_run *run = hosted->run;
+    const dlab_port *port = run->ctx->port;
+    if (run->disks == NULL || dlab_terms_has_chosen(port->demand.terms, "storage")) return;
+    uint64_t waits = 0;
+    for (uint32_t server = 0; server < hosted->servers; server++)
+        if (run->disks[server].waits > waits) waits = run->disks[server].waits;
+    const double seconds = (double)waits * dlab_distribution_mean(&hosted->p.disks.fsync, run->ctx->pool);
+    dlab_happened(
+        run->ctx, "storage", seconds > NOTABLE_SHARE * dlab_seconds(port->until),
+        "a node spends much of its time waiting for an fsync in each persist. With "
+        "storage=\"async\" its writes share one, as in the built-in stores; or say storage=\"sync\"");
+}
+
+/* Fill in the metrics, and report a disagreement. The test bed measures and checks what clients see itself. */
+static void conclude(dlab_hosted *hosted, const dlab_trial_metrics *measured)
+{
+    const dlab_world *world = &hosted->run->trial.world;
+    const dlab_client_watch *watch = &hosted->run->trial.watch;
+    hosted_metrics *metrics = hosted->run->metrics;
+    const bool is_stale = measured->verdict_code == DLAB_VERDICT_NO;
+    metrics->invariants.violations = (int64_t)world->broken_count + is_stale;
+    metrics->violated = metrics->invariants.violations > 0;
+    metrics->broken_at = world->broken >= 0 ? dlab_seconds(world->broken_time) : (double)NAN;
+    metrics->stable_latency_median = metrics->stable_latency_max = (double)NAN;
+    dlab_happened(world->ctx, "violations", hosted->agreement.why[0] != '\0', "the nodes disagree. %s",
+                  hosted->agreement.why);
+    if (world->broken >= 0 && world->broken < hosted->host_invariants)
+        hosted->store->design.broken = hosted->invariants[world->broken];
+    hosted->store->design.broken_at = metrics->broken_at;
+    if (world->ctx->port->demand.terms != NULL) {
+        report_waiting(hosted);
+        return;
+    }
+
+    metrics->invariants.broken = world->broken >= 0 ? BROKEN_INVARIANT
+                                 : is_stale         ? BROKEN_WORKLOAD
+                                                    : BROKEN_NONE;
+    metrics->verdict_code = metrics->violated ? DLAB_VERDICT_NO : measured->verdict_code;
+    metrics->valid = metrics->verdict_code == DLAB_VERDICT_YES;
+    metrics->is_valid = (dlab_ratio){ metrics->valid, metrics->verdict_code != DLAB_VERDICT_UNKNOWN };
+    metrics->availability = metrics->success_ratio = measured->success_ratio;
+    metrics->throughput = measured->throughput;
+    metrics->latency = measured->latency;
+    metrics->operations = (int64_t)(watch->succeeded + watch->given_up);
+    metrics->messages = measured->messages;
+    metrics->bytes = measured->bytes;
+}
+
+/* Serve the host. The clients are not those of a workload, so the trace is the only table. */
+static int serve(dlab_hosted *hosted, hosted_run *run)
 {
     dlab_ctx *ctx = run->ctx;
-    const bool has_disks = dlab_takes_time(&params->fsync);
-    const dlab_distribution no_time = { .kind = DLAB_DIST_CONSTANT };
-    const hosted_params cluster = {
-        .nodes = params->nodes,
-        .clients = dlab_client_count(&params->clients),
-        .disks = { .fsync = has_disks ? params->fsync : no_time,
-                   .fsync_spread = params->fsync_spread,
-                   .group_commit = true,
-                   .disk_capacity = INFINITY,
-                   .sector = SECTOR_BYTES },
-        .trial = params->trial,
-    };
-    if (dlab_hosted_propagate(hosted, dlab_hosted_begin(hosted, &cluster, run))) return ctx->err.code;
-    hosted->value_size = params->value_size;
-    if (has_disks) hosted->store->disks = dlab_alloc(ctx, hosted->servers, sizeof(store_disk));
-    if (open_clients(hosted, params, ctx) || dlab_hosted_prepare_trial(hosted)) return ctx->err.code;
+    dlab_trial_metrics *measured = dlab_alloc(ctx, 1, sizeof *measured);
+    ctx->wanted &= 1u << TABLE_TRACE;
+    if (measured == NULL ||
+        dlab_hosted_propagate(hosted, dlab_hosted_begin(hosted, hosted->store->design.params, run)))
+        return ctx->err.code;
+    hosted->value_size = hosted->p.value_size;
+    if (open_clients(hosted, ctx) || dlab_hosted_prepare_trial(hosted)) return ctx->err.code;
     adapt_core(hosted);
-    run->trial.processing = NULL;
-    run->trial.costs = &params->costs;
     run->trial.component.probe = &dlab_hosted_store_probe;
     run->trial.clients = &hosted->store->clients;
+    measured->verdict_code = DLAB_VERDICT_UNKNOWN;
+    if (ctx->port->demand.terms == NULL) {
+        if (dlab_histogram_open(&measured->read_latency, &ctx->arena, &ctx->err)) return ctx->err.code;
+        measured->latency = run->metrics->latency;
+        run->trial.metrics = measured;
+    }
     if (dlab_trial_run(&run->trial, ctx) == DLAB_OK) {
-        metrics->violations = (int64_t)run->trial.world.broken_count;
-        dlab_happened(ctx, "violations", metrics->violations > 0, "the nodes disagree. %s",
-                      hosted->agreement.why);
+        conclude(hosted, measured);
         (void)dlab_hosted_emit_trace(hosted);
     }
     return dlab_trial_close(&run->trial, ctx->err.code);
 }
 
-static int run_nodes(hosted_store *store, const store_params *params, store_metrics *metrics, dlab_ctx *ctx)
+static void run_nodes(hosted_store *store)
 {
     dlab_hosted *hosted = store->design.hosted;
-    hosted_metrics unreported = { .handler_calls = 0 };
-    hosted_run run = { .ctx = ctx, .metrics = &unreported };
-    hosted->memory.budget = ctx->arena.memory->budget;
+    hosted->memory.budget = store->run.ctx->arena.memory->budget;
     hosted->store = store;
     store->values.memory = &hosted->memory;
-    const int code = serve(hosted, params, metrics, &run);
+    (void)serve(hosted, &store->run);
     dlab_pieces_clear(&store->values);
     hosted->store = NULL;
     hosted->run = NULL;
-    return code;
 }
 
-/* A server restarts after a crash that ends, and after a write that fails. */
-static bool may_restart(const dlab_trial_params *trial, const dlab_pool *pool)
+/* A host nests the runs of its shards on one stack, so the large structs are in the arena. */
+int dlab_hosted_serve(const void *row, void *metrics, dlab_ctx *ctx)
 {
-    const dlab_ref plan = trial->faults;
-    const uint32_t kinds = 1u << DLAB_FAULT_DISK_FULL | 1u << DLAB_FAULT_DISK_ERROR | 1u << DLAB_FAULT_REPAIR;
-    for (uint32_t k = 0; k < plan.count; k++) {
-        const dlab_fault_row *row = (const dlab_fault_row *)pool->tables[plan.table].rows + plan.first + k;
-        if (row->kind == DLAB_FAULT_CRASH && row->duration.kind >= 0) return true;
-    }
-    return trial->rates.crash_rate > 0 || dlab_faults_has(plan, pool, kinds);
-}
-
-static int run(const void *row, void *metrics, dlab_ctx *ctx)
-{
-    const store_params *params = row;
-    if (ctx->port == NULL || !dlab_policy_is_own(params->node))
-        return dlab_fail(&ctx->err, DLAB_EINVAL, "give a class of nodes as the model of lab.testbed");
-    hosted_store store = { .design = { .nodes = params->nodes,
-                                       .value_size = params->value_size,
-                                       .classes = dlab_phrase_text(ctx->pool, params->classes),
-                                       .may_restart = may_restart(&params->trial, ctx->pool) } };
-    dlab_policy_site site = { .decision = &node_decision,
-                              .text = dlab_policy_text(ctx->pool, params->node),
-                              .data = &store.design };
-    site.of = dlab_policy_class_find(ctx->catalogue->policies, site.text, &node_decision, &ctx->err);
-    if (site.of == NULL || DLAB_CHECK(&ctx->err, site.of->begin != NULL && site.of->end != NULL))
+    const hosted_params *params = row;
+    if (ctx->port == NULL || !dlab_policy_is_own(params->node_class))
+        return dlab_fail(&ctx->err, DLAB_EINVAL,
+                         "a cluster cannot run without the code of its nodes; use cluster.run(seed=...)");
+    hosted_store *store = dlab_alloc(ctx, 1, sizeof *store);
+    dlab_policy_site *site = dlab_alloc(ctx, 1, sizeof *site);
+    if (store == NULL || site == NULL) return ctx->err.code;
+    store->design.params = params;
+    store->design.ctx = store->run.ctx = ctx;
+    store->run.metrics = metrics;
+    site->decision = &dlab_hosted_decision;
+    site->text = dlab_policy_text(ctx->pool, params->node_class);
+    site->data = &store->design;
+    site->of = dlab_policy_class_find(ctx->catalogue->policies, site->text, site->decision, &ctx->err);
+    if (site->of == NULL || DLAB_CHECK(&ctx->err, site->of->begin != NULL && site->of->end != NULL))
         return ctx->err.code;
-    if (site.of->begin(&site, ctx) == DLAB_OK) (void)run_nodes(&store, params, metrics, ctx);
-    site.of->end(&site);
+    if (site->of->begin(site, ctx) == DLAB_OK) run_nodes(store);
+    site->of->end(site);
     return ctx->err.code;
 }
 
-/* --- The descriptor */
-
-static int check(const void *row, const dlab_pool *pool, dlab_error *err)
-{
-    const store_params *params = row;
-    if (!params->trial.network.checksum)
-        return dlab_fail(err, DLAB_EINVAL,
-                         "checksum must be on: nodes get only messages that are valid JSON");
-    if (dlab_hosted_check_faults(params->trial.faults, pool, err)) return err->code;
-    const int64_t all_nodes = params->nodes + dlab_client_count(&params->clients) + DLAB_STORE_COUNT;
-    return dlab_trial_check(&params->trial, params->nodes, all_nodes, pool, err);
-}
-
-static double steps(const void *row, const dlab_pool *pool)
-{
-    const store_params *params = row;
-    (void)pool;
-    return params->trial.duration * params->clients.client_pace * 5 * (double)(2 + params->nodes);
-}
+/* --- The adapter */
 
 static int fit(void *row, const dlab_demand *demand, dlab_error *err)
 {
-    store_params *params = row;
-    if (demand->terms == NULL)
-        return dlab_fail(err, DLAB_EINVAL, "a class of nodes can be a design of lab.testbed, but no service");
-    params->nodes = demand->terms->nodes;
-    params->value_size = demand->terms->value_size;
-    return dlab_trial_fit(&params->trial, &params->clients, params->nodes + DLAB_STORE_COUNT, demand, err);
+    hosted_params *params = row;
+    if (demand->terms != NULL) {
+        params->nodes = demand->terms->nodes;
+        params->value_size = demand->terms->value_size;
+    }
+    if (params->nodes > MACHINES_MAX)
+        return dlab_fail(err, DLAB_ERANGE, "nodes = %lld, but a component has at most %d",
+                         (long long)params->nodes, MACHINES_MAX);
+    dlab_clients clients = { .op_timeout = params->op_timeout };
+    if (dlab_trial_fit(&params->trial, &clients, params->nodes + DLAB_STORE_COUNT, demand, err))
+        return err->code;
+    params->clients = clients.clients;
+    params->client_pace = clients.client_pace;
+    params->op_timeout = clients.op_timeout;
+    params->trial.warmup = 0; /* the host ends it */
+    return DLAB_OK;
 }
 
-/* Report the design's traits. Only the clients' are known: the nodes' timers and read mode are hidden in
- * their code. */
+/* Report the design's traits. The nodes' timers and read mode are hidden in their code. */
 static void state_traits(const void *row, const dlab_pool *pool, dlab_traits *traits)
 {
-    const store_params *params = row;
+    const hosted_params *params = row;
     (void)pool;
     if (params->retry_timeout > 0) traits->retry_timeout = params->retry_timeout;
+    traits->storage = params->storage == STORAGE_SYNC ? DLAB_DISK_USE_SYNC : DLAB_DISK_USE_ASYNC;
     dlab_driver_state(&params->driver, traits);
 }
 
-static const dlab_adapter adapter = {
-    .replaced = DLAB_TRIAL_REPLACED, .takes_reads = true, .fit = fit, .traits = state_traits
+const dlab_adapter dlab_hosted_adapter = {
+    .replaced = "clients client_rate client_pace duration warmup heal_time stop_on_violation sample_interval",
+    .takes_reads = true,
+    .fit = fit,
+    .traits = state_traits,
+    .unmeasured =
+        "is_valid valid verdict_code availability operations messages_per_op server_messages_per_op "
+        "stable_latency_median stable_latency_max stuck broken",
 };
-
-static const dlab_table outputs[] = { [TABLE_TRACE] = DLAB_TRACE_TABLE, { .name = NULL } };
-
-/* The names of messages, timers and states are known only to the host of a run. */
-static const dlab_trace_schema schema = { .roles =
-                                              (const char *const[]){ "server", "client", "service", NULL } };
-
-static const dlab_model descriptor = {
-    .abi = DLAB_ABI,
-    .name = "nodes.store",
-    .title = "Nodes that you have written, as a design of the test bed",
-    .doc = "Servers run your code on the test bed's machines, and get the reads and writes of lin-kv.",
-    .source = "Kingsbury, Maelstrom (github.com/jepsen-io/maelstrom): messages and services",
-    .params = param_fields,
-    .metrics = metric_fields,
-    .params_size = sizeof(store_params),
-    .metrics_size = sizeof(store_metrics),
-    .outputs = outputs,
-    .trace = &schema,
-    .check = check,
-    .steps = steps,
-    .run = run,
-    .adapter = &adapter,
-};
-
-const dlab_model *dlab_hosted_store_descriptor(void) { return &descriptor; }
 
 void *dlab_hosted_arg(const dlab_hosted *hosted) { return hosted->host.arg; }

@@ -1,6 +1,6 @@
-/* See store.h. Group commit for servers that were written as if they waited for their disk.
+/* See store.h. The servers' writes: their sizes, and group commit for code that waits for its disk.
  *
- * A server goes on with its next input while a write is under way, so the writes of many steps share an
+ * With STORAGE_ASYNC, a server goes on with its next input while a write is under way, so the writes of many steps share an
  * fsync. Its messages and statements wait for all writes before them. So nobody can learn of a state that a
  * crash may still take back, just as if the server had waited.
  *
@@ -18,22 +18,24 @@ enum { TIMER_RELEASE = TIMER_THINK }; /* reuses a clients' timer, which servers 
 
 uint64_t dlab_hosted_pending_writes(const dlab_hosted *hosted)
 {
-    if (hosted->store == NULL || hosted->store->disks == NULL || hosted->step.out == NULL) return 0;
-    const store_disk *disk = &hosted->store->disks[hosted->step.node];
+    if (hosted->step.out == NULL || hosted->run->disks == NULL) return 0;
+    const store_disk *disk = &hosted->run->disks[hosted->step.node];
     return disk->issued - disk->durable;
 }
 
-/* Make a write asynchronous, with the size of the values that are new since the last write. */
-static void join_group(const dlab_hosted *hosted, store_disk *disk, dlab_output *write)
+/* Give a write the size of the values that are new since the last one, and let it join a group if it may. */
+static void issue_write(const dlab_hosted *hosted, store_disk *disk, dlab_output *write)
 {
     const double bytes = (double)disk->new_values * (hosted->value_size + ENTRY_BYTES);
-    write->async = true;
-    write->ticket = DLAB_GROUPED_TICKET | ++disk->issued;
     write->message.wire = (uint32_t)fmin(fmax(bytes, ENTRY_BYTES), UINT32_MAX);
     disk->new_values = 0;
+    disk->waits += hosted->p.storage == STORAGE_SYNC;
+    if (hosted->p.storage == STORAGE_SYNC) return;
+    write->async = true;
+    write->ticket = DLAB_GROUPED_TICKET | ++disk->issued;
 }
 
-/* The values in a write, from the size that join_group has given it. */
+/* The values in a write, from the size that issue_write has given it. */
 static void read_write(const dlab_trial *trial, const dlab_input *cause, const dlab_output *output,
                        dlab_probed_output *probed)
 {
@@ -47,17 +49,18 @@ const dlab_replica_probe dlab_hosted_store_probe = { .read_output = read_write }
 
 static bool is_seen_outside(const dlab_output *output)
 {
-    return output->kind == DLAB_SEND || (output->kind == DLAB_NOTE && output->message.kind == NOTE_STATEMENT);
+    if (output->kind != DLAB_NOTE) return output->kind == DLAB_SEND;
+    return output->message.kind == NOTE_STATEMENT || output->message.kind == NOTE_STOP;
 }
 
-/* Make the writes of a step asynchronous, and take out the outputs that have to wait. */
+/* Issue the writes of a step, and take out the outputs that have to wait. */
 static int hold_outputs(dlab_hosted *hosted, store_disk *disk, dlab_outputs *out)
 {
     dlab_ctx *ctx = hosted->run->ctx;
     uint32_t kept = 0;
     for (uint32_t k = 0; k < out->count; k++) {
         dlab_output *output = &out->at[k];
-        if (output->kind == DLAB_PERSIST) join_group(hosted, disk, output);
+        if (output->kind == DLAB_PERSIST) issue_write(hosted, disk, output);
         if (!is_seen_outside(output) || (disk->durable == disk->issued && disk->held.count == 0)) {
             out->at[kept++] = *output;
             continue;
@@ -88,7 +91,7 @@ static void release_outputs(store_disk *disk, dlab_outputs *out)
 int dlab_hosted_store_disk_step(dlab_hosted *hosted, uint32_t node, void *state, const dlab_input *in,
                                 dlab_outputs *out)
 {
-    store_disk *disk = &hosted->store->disks[node];
+    store_disk *disk = &hosted->run->disks[node];
     const bool has_synced = in->kind == DLAB_ON_PERSISTED && in->status == DLAB_DISK_OK;
     if (has_synced) disk->durable = in->ticket ^ DLAB_GROUPED_TICKET;
     if (has_synced || (in->kind == DLAB_ON_TIMER && in->timer == TIMER_RELEASE)) {
@@ -99,6 +102,25 @@ int dlab_hosted_store_disk_step(dlab_hosted *hosted, uint32_t node, void *state,
         disk->issued = disk->durable = disk->new_values = 0;
         disk->held.count = 0;
     }
-    hosted->store->cluster.step(&hosted->core, node, state, in, out);
+    hosted->run->plain.step(&hosted->core, node, state, in, out);
     return hosted->err.code != DLAB_OK ? hosted->err.code : hold_outputs(hosted, disk, out);
+}
+
+static void step_with_disks(const dlab_core *core, uint32_t node, void *state, const dlab_input *in,
+                            dlab_outputs *out)
+{
+    dlab_hosted *hosted = hosted_of(core);
+    if (node >= hosted->servers) hosted->run->plain.step(core, node, state, in, out);
+    else if (dlab_hosted_propagate(hosted, dlab_hosted_store_disk_step(hosted, node, state, in, out)))
+        out->count = 0;
+}
+
+void dlab_hosted_open_disks(dlab_hosted *hosted)
+{
+    hosted_run *run = hosted->run;
+    run->plain = hosted->core;
+    if (!dlab_takes_time(&hosted->p.disks.fsync)) return;
+    if (hosted->p.storage == STORAGE_SYNC && hosted->value_size == 0) return;
+    run->disks = dlab_alloc(run->ctx, hosted->servers, sizeof *run->disks);
+    hosted->core.step = step_with_disks;
 }

@@ -30,14 +30,14 @@ typedef struct store_held_output {
 typedef struct store_disk {
     uint64_t issued, durable;
     uint64_t new_values; /* number of values that the server has received since its last write */
+    uint64_t waits;      /* writes for which it has waited, in all its incarnations */
     DLAB_RING(store_held_output) held;
 } store_disk;
 
 typedef struct hosted_store {
     dlab_hosted_design design;
-    dlab_core cluster; /* the hosted core, which takes the steps of servers and services */
+    hosted_run run;
     dlab_client_rules clients;
-    store_disk *disks;  /* of the servers; NULL: a write takes no time */
     dlab_pieces values; /* the values that each incarnation of a server has received */
 } hosted_store;
 
@@ -56,7 +56,14 @@ const char *dlab_hosted_store_find_value(const char *text);
 int dlab_hosted_store_server_step(dlab_hosted *hosted, uint32_t node, void *state, const dlab_input *in,
                                   dlab_outputs *out);
 
-/* store_disk.c: take a step of a server that commits in groups. */
+/* store.c: the parts of the descriptor that make it a component. */
+extern const dlab_decision dlab_hosted_decision;
+extern const dlab_adapter dlab_hosted_adapter;
+int dlab_hosted_serve(const void *params, void *metrics, dlab_ctx *ctx);
+
+/* store_disk.c: keep account of the servers' writes, if they commit in groups or their values have a size. */
+void dlab_hosted_open_disks(dlab_hosted *hosted);
+/* Take a step of a server whose writes are accounted for. */
 int dlab_hosted_store_disk_step(dlab_hosted *hosted, uint32_t node, void *state, const dlab_input *in,
                                 dlab_outputs *out);
 /* It counts the values in the servers' writes. */

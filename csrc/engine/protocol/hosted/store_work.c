@@ -15,7 +15,7 @@ static int count_new_values(dlab_hosted *hosted, uint32_t node, const dlab_messa
             dlab_pieces_keep(&hosted->store->values, incarnation, text, STORE_VALUE_DIGITS, &hosted->err);
         if (value == NULL) return hosted->err.code;
         if (value->remark == 0) dlab_execute(out, 0, 1, false);
-        if (hosted->store->disks != NULL) hosted->store->disks[node].new_values += value->remark == 0;
+        if (hosted->run->disks != NULL) hosted->run->disks[node].new_values += value->remark == 0;
         value->remark = 1;
         text += STORE_VALUE_DIGITS;
     }
@@ -44,14 +44,14 @@ static void mark_answers(dlab_hosted *hosted, dlab_outputs *out)
 int dlab_hosted_store_server_step(dlab_hosted *hosted, uint32_t node, void *state, const dlab_input *in,
                                   dlab_outputs *out)
 {
-    const bool has_disk = hosted->store->disks != NULL;
+    const bool has_disk = hosted->run->disks != NULL;
     if (in->kind == DLAB_ON_MESSAGE && (has_disk || out->counts_work) &&
         count_new_values(hosted, node, in->message, out))
         return hosted->err.code;
     const uint32_t count_max = out->count_max;
     if (out->counts_work) out->count_max /= 2; /* each output may get a mark */
     if (has_disk) (void)dlab_hosted_store_disk_step(hosted, node, state, in, out);
-    else hosted->store->cluster.step(&hosted->core, node, state, in, out);
+    else hosted->run->plain.step(&hosted->core, node, state, in, out);
     out->count_max = count_max;
     if (out->counts_work && hosted->err.code == DLAB_OK) mark_answers(hosted, out);
     return hosted->err.code;

@@ -123,7 +123,7 @@ void dlab_testbed_count_request(testbed *bed, const bed_request *request)
 /* Hosted nodes do not say which writes they drop, and reads show only those that nobody has overwritten. */
 static void count_lost_writes(testbed *bed)
 {
-    if (dlab_setup_model(bed->design.fitted) == dlab_hosted_store_descriptor()) {
+    if (dlab_setup_model(bed->design.fitted) == dlab_hosted_descriptor()) {
         for (uint16_t row = 0; row < bed->site_count; row++) bed->sites[row].lost = NAN;
         for (uint32_t shard = 0; shard < bed->shards.count; shard++) bed->shard_rows[shard].lost = NAN;
         return;

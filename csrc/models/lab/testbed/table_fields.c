@@ -1,5 +1,6 @@
 /* The output tables of lab.testbed. */
 #include <distlab/client_watch.h>
+#include <distlab/decision.h>
 
 #include "engine/frame/component_results.h"
 #include "models/lab/testbed/columns.h"
@@ -182,5 +183,6 @@ const dlab_table dlab_testbed_tables[] = {
                               .columns = shard_columns,
                               .row_size = sizeof(dlab_testbed_shard),
                               .keys = 1 },
+    DLAB_POLICY_COUNTERS, /* for what nodes record */
     { .name = NULL },
 };

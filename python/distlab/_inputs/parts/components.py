@@ -70,7 +70,7 @@ def add_inner_results(host: Described, inner_models: Mapping[str, Sequence[Descr
     host._roles = dict(host._roles)
     outputs = [output for output in host.outputs if not dotted.is_dotted(output.name)]
     for row, models in inner_models.items():
-        for table in dict.fromkeys(name for inner in models for name in inner.outputs.names):
+        for table in dict.fromkeys(name for inner in models for name in _list_tables(inner)):
             first, *others = list_owners(models, table)
             output = first.outputs[table]
             if all(_describe_layout(other.outputs[table]) == _describe_layout(output) for other in others):
@@ -107,7 +107,12 @@ def with_inner_names(
 
 def list_owners(models: Sequence[Described], table: str) -> list[Described]:
     """Return those of the models that have this output table."""
-    return [inner for inner in models if table in inner.outputs]
+    return [inner for inner in models if table in _list_tables(inner)]
+
+
+def _list_tables(inner: Described) -> Sequence[str]:
+    """The tables that a model fills under a host. The others of a cluster come from its workload."""
+    return ("trace",) if inner.name == _core.HOSTED else inner.outputs.names
 
 
 def _describe_layout(output: TableSchema) -> object:

@@ -45,7 +45,8 @@ def _describe_counter(counter: Counter, template: Field) -> Field:
         name=counter.name,
         type="double",
         unit=counter.unit,
-        doc="Counter of your policy, summed over its instances and including the warm-up.",
+        doc="Counter of your policy, summed over its instances and including the warm-up; or a result that "
+        "your nodes record.",
         label=words[0].upper() + words[1:],
         min=minimum,
         max=math.inf,

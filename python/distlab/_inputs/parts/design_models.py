@@ -66,7 +66,7 @@ def with_texts(bed: Model, texts: Iterable[str], has_shards: bool, find: Find) -
     """
     texts = list(dict.fromkeys(texts))
     names = dict.fromkeys(map(model_name, texts))
-    models = tuple(find(name) for name in names if name in (*_core.models(), _core.HOSTED_STORE))
+    models = tuple(find(name) for name in names if name in (*_core.models(), _core.HOSTED))
     return _copy_with(find(bed.name), models, tuple(filter(is_node_design, texts)), has_shards)
 
 
@@ -97,7 +97,7 @@ def parameter_of(setting: str) -> str:
 
 def make_setting_error(setting: str, models: Sequence[Model]) -> Exception:
     """Return the error for a setting that none of these models has."""
-    if all(model.name == _core.HOSTED_STORE for model in models):
+    if all(model.name == _core.HOSTED for model in models):
         return _core.UnknownNameError(f"{setting}: no node reads self.params.{parameter_of(setting)}")
     fields_by_name = {field.name: field for model in models for field in model.fields}
     owners = " or ".join(dict.fromkeys(model.name for model in models))
@@ -108,11 +108,11 @@ def describe_setting(bed: Model, name: str, find: Find) -> dotted.Setting:
     """Return what a name such as "model.election_timeout" sets in the designs that have the parameter."""
     parameter = parameter_of(name)
     owners = [model for model in list_models(bed, find) if parameter in model.fields]
-    if bed._node_designs and all(model.name == _core.HOSTED_STORE for model in owners):
+    if bed._node_designs and all(model.name == _core.HOSTED for model in owners):
         from distlab._inputs.parts.node_designs import describe_parameter
 
         if node_field := describe_parameter(name, bed._node_designs):
-            return dotted.Setting((DESIGN,), "", node_field, False, find(_core.HOSTED_STORE))
+            return dotted.Setting((DESIGN,), "", node_field, False, find(_core.HOSTED))
     # No current design has the parameter. A selection from a sweep can still have an axis for it, so take its
     # description from any store model that has it.
     if not owners:

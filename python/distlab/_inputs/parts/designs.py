@@ -17,7 +17,7 @@ from distlab import _core
 from distlab._base import notices, policy_text, units
 from distlab._base.checks import short, unknown
 from distlab._base.late import public
-from distlab._base.node_classes import is_node_class, is_node_design
+from distlab._base.node_classes import INTERNAL, is_node_class, is_node_design
 from distlab._inputs import of_preset, phrase, setup_text
 from distlab._inputs.dotted import DESIGN
 from distlab._inputs.model import Model, find
@@ -35,10 +35,7 @@ TESTBED = "lab.testbed"
 def make_text(design: Any) -> str:
     """Return the setup text of a design. If it comes from a preset, the string records which one."""
     if hasattr(design, "_run_cluster"):
-        raise TypeError(
-            "a test bed has its own network, clients and faults, so it takes no dl.Cluster; give it the "
-            "class of the nodes, or dl.setup(MyNode, ...)"
-        )
+        return str(public("setup")(design))
     if is_node_class(design) or is_node_class(type(design)):
         from distlab._inputs.parts import node_designs
 
@@ -58,7 +55,7 @@ def make_text(design: Any) -> str:
     if not isinstance(design, str):
         raise TypeError(
             f"{DESIGN} must be the name of a store or preset, dl.setup(...), dl.preset(...), a class "
-            f"derived from dl.Node or a registered model, not {short(design)}"
+            f"derived from dl.Node, a dl.Cluster or a registered model, not {short(design)}"
         )
     presets = of_preset.of_setup(design)
     if not (presets or of_preset.defaults_of(design)):
@@ -140,7 +137,7 @@ def _split_label(design: object) -> tuple[str, list[str]]:
     """Return the short name of a design, and what it changes in that model or preset."""
     text = make_text(design)
     if is_node_design(text):
-        from distlab._inputs.parts.node_designs import INTERNAL, split_label
+        from distlab._inputs.parts.node_designs import split_label
 
         name, node_parameters = split_label(text)
         return name, node_parameters + setup_text.changes_in(setup_text.rewritten(text, INTERNAL))
@@ -184,7 +181,7 @@ def find_label(labels: Sequence[object], wanted: object) -> object:
         without_units = re.sub(r"(?<=\d)s(?=[,)])", "", wanted)  # tables and plots show times with their unit
         if without_units in labels:
             return without_units
-    if (is_model(wanted) or is_node_class(wanted)) and wanted not in labels:
+    if is_model(wanted) and wanted not in labels:
         return next((label for label in make_labels([wanted]) if label in labels), wanted)
     return wanted
 

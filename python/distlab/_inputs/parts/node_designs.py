@@ -1,28 +1,31 @@
-"""A class of nodes as a design of the test bed.
+"""A class of nodes or a cluster as a design of the test bed, or as a service of a graph.
 
-The design's text is a setup of the model nodes.store, in which the class is written like a policy:
-``nodes.store(node=Chain@3f2a9c01(batch=8))``. So sweeps, checkpoints and files handle it with the code for
-policies.
+Its text is a setup of the model nodes.cluster, in which the class is written like a policy:
+``nodes.cluster(node_class=Chain@3f2a9c01(batch=8))``. So sweeps, checkpoints and files handle it with the
+code for policies. What a cluster has beyond text, such as its invariants, is named in the same way.
 """
 
 from __future__ import annotations
 
 import re
 from collections.abc import Collection, Mapping, Sequence
-from functools import cache
-from typing import Any
+from contextlib import suppress
+from typing import TYPE_CHECKING, Any
 
 from distlab import _core
 from distlab._base import policy_text
 from distlab._base.checks import naming, short, suggestion, warn
-from distlab._base.descriptors import Field, describe
+from distlab._base.descriptors import Field
 from distlab._base.late import public
+from distlab._base.node_classes import INTERNAL, YIELDING
 from distlab._base.notices import about_own_code
+from distlab._inputs.model import find, hosted
 from distlab._policies import arguments, class_lookup, reading
-from distlab._policies.nodes import read_class
+from distlab._policies.nodes import describe_class, read_class
 from distlab._policies.reading import NODE
 
-INTERNAL = ("node", "classes")  # the parameters of nodes.store that only this module sets
+if TYPE_CHECKING:
+    from distlab._nodes.cluster import Cluster
 
 
 def make_text(given: object) -> str:
@@ -30,13 +33,43 @@ def make_text(given: object) -> str:
     class_per_machine = given if isinstance(given, list | tuple) else [given]
     classes = {code: reading.remember(read_class(code)) for code in dict.fromkeys(class_per_machine)}
     heads = [f"{classes[code].key}()" for code in class_per_machine]
-    class_list = f", classes={'|'.join(heads)}" if class_per_machine is given else ""
-    return f"{_core.HOSTED_STORE}(node={heads[0]}{class_list})"
+    class_list = f", node_classes={'|'.join(heads)}" if class_per_machine is given else ""
+    return f"{_core.HOSTED}(node_class={heads[0]}{class_list})"
+
+
+def convert_cluster(cluster: Cluster) -> tuple[str, dict[str, Any]]:
+    """Return the text of a cluster's code and own parameters, and its built-in settings."""
+    if cluster.workload not in (None, "lin-kv"):
+        raise ValueError(
+            f"the test bed and a graph send the requests of lin-kv, not those of {short(cluster.workload)}; "
+            "use cluster.run()"
+        )
+    if names := ", ".join([*cluster.options, *cluster.promises]):
+        raise ValueError(
+            f"the test bed and a graph have their own load and faults, and no phase without faults: leave "
+            f"{names} out of the cluster"
+        )
+    are_alike = len(set(map(id, cluster.nodes))) == 1
+    text = make_text(cluster.nodes[0] if are_alike else cluster.nodes)
+    written = {name: value for name, value in cluster.params.items() if _has_text(value)}
+    others = {name: value for name, value in cluster.params.items() if name not in written}
+    if cluster.invariants or others:
+        members = {"__module__": "__main__", "INVARIANTS": cluster.invariants, "PARAMS": others}
+        extras = describe_class(type(f"{cluster.nodes[0].__name__}_cluster", (), members), {})
+        text = f"{text[:-1]}, node_extras={reading.remember(extras).key}())"
+    return with_own_parameters(text, written), cluster.settings | {"nodes": len(cluster.nodes)}
+
+
+def _has_text(value: object) -> bool:
+    """Whether a value is the same after it has been written as text. A list would become a tuple."""
+    with suppress(TypeError):
+        return repr(policy_text.plain(value)) == repr(value)
+    return False
 
 
 def _find_node(text: str) -> slice:
     """Return the slice of a design's text with the node class, such as "Chain@3f2a9c01(batch=8)"."""
-    head = re.search(r"\bnode=(\w+@\w+)\(", text)
+    head = re.search(r"\bnode_class=(\w+@\w+)\(", text)
     if head is None:
         raise ValueError(f"expected dl.setup(MyNode, ...) for a class of nodes, got {short(text)}")
     return slice(head.start(1), policy_text.closing(text, head.end(1)))
@@ -44,11 +77,6 @@ def _find_node(text: str) -> slice:
 
 def _parts_of(text: str) -> policy_text.Parts:
     return policy_text.parse(text[_find_node(text)])
-
-
-@cache
-def _list_parameters(model: str) -> list[str]:
-    return [field.name for field in describe(model).params]
 
 
 def _list_classes(text: str) -> list[Any]:
@@ -59,19 +87,16 @@ def _list_classes(text: str) -> list[Any]:
 
 
 def _list_read_names(text: str) -> Collection[str]:
-    """Return the names that a design's nodes may read from ``self.params``."""
-    return {*public("Cluster")._mentioned(_list_classes(text)), *_parts_of(text).arguments}
+    """Return the names that a design's nodes and invariants may read from ``self.params``."""
+    classes = _list_classes(text)
+    code = [*classes, *(check for kind in classes for check in getattr(kind, "INVARIANTS", ()))]
+    mentioned = public("Cluster")._mentioned(code) - {*YIELDING}
+    return {*mentioned, *public("Cluster")._list_reads(code), *_parts_of(text).arguments}
 
 
 def _is_built_in(name: str, read_names: Collection[str]) -> bool:
-    """Whether a name is a parameter of nodes.store, and not one for the user's nodes.
-
-    If nodes.store has the name but dl.Cluster does not, and the nodes read it, it belongs to the nodes.
-    `read_names` are the names that the nodes read.
-    """
-    if name in INTERNAL or name not in _list_parameters(_core.HOSTED_STORE):
-        return False
-    return name in _list_parameters(_core.HOSTED) or name not in read_names
+    """Whether a name is a parameter of nodes.cluster, and not one for nodes that read `read_names`."""
+    return name in hosted().fields and name not in INTERNAL and not (name in YIELDING and name in read_names)
 
 
 def is_own_parameter(text: str, name: str) -> bool:
@@ -97,7 +122,9 @@ def without_own_parameter(text: str, name: str) -> str:
 
 
 def _with_parts(text: str, parts: policy_text.Parts) -> str:
-    node = policy_text.format(parts.name, parts.digest, dict(sorted(parts.arguments.items())), {})
+    values = sorted(parts.arguments.items())
+    assignments = (f"{name}={policy_text.format_value(value, typed=True)}" for name, value in values)
+    node = f"{parts.name}@{parts.digest}({', '.join(assignments)})"
     place = _find_node(text)
     return text[: place.start] + node + text[place.stop :]
 
@@ -112,8 +139,12 @@ def take_own_parameters(text: str, values: Mapping[str, object]) -> tuple[str, d
     for name in node_values:
         if not name.isidentifier() or name == "get" or name.startswith("_"):
             raise ValueError(f"a parameter of nodes cannot be called {name!r}")
+        if name not in read_names and name in find("lab.testbed").fields:
+            raise _core.UnknownNameError(
+                f"no node reads self.params.{name}; give {name} to the test bed or the graph instead"
+            )
         if name not in read_names:
-            hint = suggestion(name, [*read_names, *_list_parameters(_core.HOSTED_STORE)])
+            hint = suggestion(name, [*read_names, *hosted().fields.names])
             warn(
                 about_own_code(name, f"{name} has no effect, because no node reads self.params.{name}{hint}")
             )
@@ -149,9 +180,9 @@ def refuse_parameter(name: str, texts: Sequence[str]) -> None:
 def split_label(text: str) -> tuple[str, list[str]]:
     """Return the name of a design's class, or those of its classes, and the parameters for its nodes."""
     parts = _parts_of(text)
-    names = re.findall(r"(?:\bclasses=|\|)(\w+)@", text)
+    names = re.findall(r"(?:\bnode_classes=|\|)(\w+)@", text)
     assignments = [
-        f"{key}={policy_text.format_value(v, escaped=False)}" for key, v in parts.arguments.items()
+        f"{key}={policy_text.format_value(v, escaped=False, typed=True)}" for key, v in parts.arguments.items()
     ]
     counts = ", ".join(f"{names.count(name)} × {name}" for name in dict.fromkeys(names))
     return counts or parts.name, assignments

@@ -47,11 +47,11 @@ class Interrupted(dl.Node):
 
 
 def test_only_the_classes_inside_a_design_of_nodes_count_as_nodes():
-    assert [field.name for field in describe("nodes.store").params if field.decision] == ["node"]
+    assert [field.name for field in describe("nodes.cluster").params if field.decision] == ["node_class"]
     texts = [
-        b"nodes.store(node=Head@0000000a(batch=(1, 2)), classes=Head@0000000a()|Tail@0000000b())",
+        b"nodes.cluster(node_class=Head@0000000a(batch=(1, 2)), node_classes=Head@0000000a()|Tail@0000000b())",
         b"own.model(node=Pick@0000000c(), order=Pick@0000000c()|Skip@0000000d())",
-        b"nodes.store(node=Head@0000000a()); policy=Late@0000000e()",
+        b"nodes.cluster(node_class=Head@0000000a()); policy=Late@0000000e()",
     ]
     found = find_node_classes(np.frombuffer(text, np.uint8) for text in texts)
     assert found == {"Head@0000000a(batch=(1, 2))", "Head@0000000a()", "Tail@0000000b()"}

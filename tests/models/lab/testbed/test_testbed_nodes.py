@@ -40,6 +40,9 @@ class Single(dl.Node):
         self.persist("store")
 
 
+GROUPED = dl.setup(Single, storage="async")
+
+
 class Nearest(Single):
     reads_go_to = writes_go_to = None
 
@@ -58,7 +61,7 @@ class Split(Single):
     ],
 )
 def test_each_resource_has_the_capacity_that_a_calculation_gives(costs, capacity, bottleneck):
-    run = dl.run(BED, model=Single, clients=50, read_fraction=0, **FREE | SHORT | costs)
+    run = dl.run(BED, model=GROUPED, clients=50, read_fraction=0, **FREE | SHORT | costs)
     assert run.throughput == pytest.approx(capacity, rel=0.01)
     assert (run["bottleneck"], run.bottleneck_node) == (bottleneck, 0)
 
@@ -122,17 +125,18 @@ class Works(Single):
 
 def test_work_adds_to_the_time_of_the_processor():
     costs = {"processing": "1ms", "fsync": "50ms"}
-    run = dl.run(BED, model=Works, arrival_rate=100, read_fraction=0, keep="machines", **FREE | costs)
+    design = dl.setup(Works, storage="async")
+    run = dl.run(BED, model=design, arrival_rate=100, read_fraction=0, keep="machines", **FREE | costs)
     # Each write takes 4 ms, and each of the 20 fsyncs in a second another 1 ms.
     assert run.table("machines")["processor"][0] == pytest.approx(run.offered * 0.004 + 20 * 0.001, rel=0.01)
 
 
 def test_writes_share_an_fsync_and_their_replies_wait_for_it():
     settings = FREE | SHORT | {"fsync": "10ms", "fsync_spread": 0, "read_fraction": 0}
-    alone = dl.run(BED, model=Single, clients=1, **settings)
+    alone = dl.run(BED, model=GROUPED, clients=1, **settings)
     assert alone.latency_mean == pytest.approx(0.002 + 0.010)
     # A write waits for the rest of the fsync that is under way, half of one on average, and then for its own.
-    crowd = dl.run(BED, model=Single, arrival_rate=2000, **settings)
+    crowd = dl.run(BED, model=GROUPED, arrival_rate=2000, **settings)
     assert crowd.latency_mean == pytest.approx(0.002 + 0.005 + 0.010, rel=0.02)
 
 
@@ -159,11 +163,13 @@ class RepliesFirst(Single):
         self.save()
 
 
+@pytest.mark.parametrize("storage", ["async", pytest.param("sync", marks=pytest.mark.tier(1))])
 @pytest.mark.parametrize(("node", "is_safe"), [(Single, True), (RepliesFirst, False)])
-def test_a_crash_takes_back_only_what_was_not_yet_durable(node, is_safe):
+def test_a_crash_takes_back_only_what_was_not_yet_durable(node, is_safe, storage):
     crashes = dl.fault("crash", node=0, rate=10, lasts="5ms")
     settings = {"nodes": 1, "fsync": "20ms", "keys": 20, "read_fraction": 0.7, "timeout": 0.1}
-    run = dl.run(BED, model=node, faults=crashes, **settings | SHORT)
+    settings |= {"arrival_rate": 100} if storage == "sync" else {}
+    run = dl.run(BED, model=dl.setup(node, storage=storage), faults=crashes, **settings | SHORT)
     assert run.is_linearizable == is_safe
 
 
