@@ -286,6 +286,10 @@ static int measure_request(const client_step *step, int32_t outcome, const dlab_
                                        .ok = ok,
                                        .was_followed = hosted->run->trial.is_following };
         return dlab_rows_push(&hosted->run->samples, &hosted->memory, &hosted->err, sample);
+    } else {
+        const double ended_at = dlab_seconds(began_at + latency);
+        hosted->run->carried_in +=
+            served && ended_at >= hosted->p.trial.warmup && ended_at < hosted->run->duration;
     }
     return DLAB_OK;
 }

@@ -159,6 +159,7 @@ typedef struct hosted_run {
     bool has_long_timeout_fired; /* one that is longer than the time to settle */
     double duration;             /* s, as given; the parameter grows if following prolongs the faults */
     uint64_t open_requests;      /* measured ones that have been sent */
+    uint64_t carried_in;         /* requests of the warm-up that were served in the measured time */
     dlab_open_load load;         /* used if there is a client_rate */
     int64_t next_turn;  /* as_maelstrom: the earliest time of an operation that no client has taken */
     int64_t follow_ups; /* as_maelstrom: requests that continued an operation */

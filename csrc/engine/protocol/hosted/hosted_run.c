@@ -317,16 +317,18 @@ static double measure_requests(const dlab_hosted *hosted)
     const hosted_run *run = hosted->run;
     const int64_t cutoff_ns =
         run->is_stopped ? run->stopped_at_ns - dlab_ns(hosted->p.op_timeout) : DLAB_NEVER;
-    double served = 0;
+    double served = 0, followed = 0;
     for (size_t k = 0; k < run->samples.count; k++) {
         const hosted_sample *sample = &run->samples.rows[k];
         served += sample->served && !sample->was_followed;
+        followed += sample->was_followed;
         if (sample->began_at_ns >= cutoff_ns) continue;
         dlab_ratio_add(&run->metrics->availability, sample->served, 1);
         dlab_ratio_add(&run->metrics->success_ratio, sample->ok, 1);
         if (sample->served) dlab_histogram_record(&run->metrics->latency, sample->latency_ns);
     }
-    return served;
+    /* Requests that are open at the end do not count, so those that were open at the start take their place. */
+    return served + fmin((double)run->carried_in, followed);
 }
 
 static void measure(dlab_hosted *hosted, const dlab_world *world)
