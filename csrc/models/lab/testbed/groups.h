@@ -28,7 +28,7 @@ static inline bool dlab_testbed_is_sharded(const dlab_testbed_params *params)
 /* Is this the design of a user's own nodes? */
 static inline bool dlab_testbed_runs_nodes(const dlab_setup *design)
 {
-    return strncmp(dlab_setup_model(design)->name, "nodes.", strlen("nodes.")) == 0;
+    return strcmp(dlab_setup_model(design)->name, "nodes.cluster") == 0;
 }
 
 /* The machines of a shard's group, of which the first leads first. */
