@@ -47,6 +47,9 @@ typedef struct dlab_py_state {
     PyObject *unknown_name, *budget, *cancelled, *broken, *policy_error;  /* exceptions */
     PyObject *token, *host, *sequence, *stream;                           /* types */
     PyObject *message, *node, *stage, *tasks, *runner, *wait, *coroutine; /* types that nodes use */
+    PyObject *pool, *places;
+    PyObject *no_wait;       /* a wait that has ended with None */
+    PyObject *times;         /* {text of a time: its seconds, or its sampler} */
     PyObject *node_names;    /* a tuple of the strings in node_objects.h */
     PyObject *handler_names; /* {type of a message: name of its handler} */
     PyObject *infos;         /* {name: capsule of a dlab_py_model_info} */
@@ -72,6 +75,9 @@ extern PyMethodDef dlab_py_model_methods[], dlab_py_describe_methods[], dlab_py_
     dlab_py_setup_methods[], dlab_py_formula_methods[], dlab_py_isolation_methods[], dlab_py_drill_methods[],
     dlab_py_plain_methods[], dlab_py_node_search_methods[], dlab_py_estimator_methods[],
     dlab_py_rare_methods[], dlab_py_defined_methods[], dlab_py_script_methods[], dlab_py_address_methods[];
+
+/* distributions.c: the draw of a `time_sampler` that follows from a random number; -1 with an exception. */
+double dlab_py_sampler_draw(PyObject *sampler, double uniform);
 
 /* errors.c: creates the exception classes, and raises errors of the core. The raise functions return NULL. */
 int dlab_py_errors_init(PyObject *module, dlab_py_state *state);

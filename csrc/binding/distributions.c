@@ -227,18 +227,23 @@ static PyObject *core_time_sampler(PyObject *module, PyObject *args)
 }
 
 /* The bits of the uniform number seed a stream, because a draw may need any number of random words. */
-static PyObject *core_sampler_draw(PyObject *Py_UNUSED(module), PyObject *const *args, Py_ssize_t count)
+double dlab_py_sampler_draw(PyObject *sampler, double uniform)
 {
-    if (count != 2) return PyErr_Format(PyExc_TypeError, "sampler_draw takes a sampler and a number");
-    const kept_sampler *kept = PyCapsule_GetPointer(args[0], SAMPLER);
-    if (kept == NULL) return NULL;
-    const double uniform = PyFloat_AsDouble(args[1]);
-    if (PyErr_Occurred()) return NULL;
+    const kept_sampler *kept = PyCapsule_GetPointer(sampler, SAMPLER);
+    if (kept == NULL) return -1;
     uint64_t key;
     dlab_rng rng;
     memcpy(&key, &uniform, sizeof key);
     dlab_rng_open(&rng, key, DLAB_PURPOSE_SAMPLE, 0);
-    return PyFloat_FromDouble(dlab_sample(&kept->sampler, &rng));
+    return dlab_sample(&kept->sampler, &rng);
+}
+
+static PyObject *core_sampler_draw(PyObject *Py_UNUSED(module), PyObject *const *args, Py_ssize_t count)
+{
+    if (count != 2) return PyErr_Format(PyExc_TypeError, "sampler_draw takes a sampler and a number");
+    const double uniform = PyFloat_AsDouble(args[1]);
+    const double draw = PyErr_Occurred() ? -1 : dlab_py_sampler_draw(args[0], uniform);
+    return PyErr_Occurred() ? NULL : PyFloat_FromDouble(draw);
 }
 
 PyMethodDef dlab_py_distribution_methods[] = {

@@ -84,6 +84,10 @@ static int core_traverse(PyObject *module, visitproc visit, void *arg)
     Py_VISIT(state->message);
     Py_VISIT(state->node);
     Py_VISIT(state->stage);
+    Py_VISIT(state->pool);
+    Py_VISIT(state->places);
+    Py_VISIT(state->no_wait);
+    Py_VISIT(state->times);
     Py_VISIT(state->tasks);
     Py_VISIT(state->runner);
     Py_VISIT(state->wait);
@@ -111,6 +115,10 @@ static int core_clear(PyObject *module)
     Py_CLEAR(state->message);
     Py_CLEAR(state->node);
     Py_CLEAR(state->stage);
+    Py_CLEAR(state->pool);
+    Py_CLEAR(state->places);
+    Py_CLEAR(state->no_wait);
+    Py_CLEAR(state->times);
     Py_CLEAR(state->tasks);
     Py_CLEAR(state->runner);
     Py_CLEAR(state->wait);

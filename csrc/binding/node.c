@@ -60,9 +60,9 @@ static int on_step(void *arg, dlab_hosted *h, const dlab_hosted_input *in)
     dlab_py_host *host = arg;
     if (PyErr_Occurred()) return returned(h, NULL);
     host->input = in;
-    PyObject *result = in->event == DLAB_HOSTED_MESSAGE && host->own_stage != NULL
-                           ? dlab_py_stage_receive(host->own_stage, in->node, in->from, in->data.at)
-                           : call_step(host, in);
+    const bool has_text = in->event == DLAB_HOSTED_MESSAGE || in->event == DLAB_HOSTED_TIMER;
+    PyObject *result = has_text && host->own_stage != NULL ? dlab_py_stage_receive(host->own_stage, in)
+                                                           : call_step(host, in);
     host->input = NULL;
     return returned(h, result);
 }
@@ -146,21 +146,27 @@ static const char *read_text(PyObject *value, Py_ssize_t *length)
     return PyArg_Parse(value, "s#", &text, length) ? text : NULL;
 }
 
-PyObject *dlab_py_host_set_timer(PyObject *self, PyObject *const *args, Py_ssize_t count)
+PyObject *dlab_py_host_start_timer(PyObject *self, PyObject *name, double least, double most)
 {
     dlab_py_host *host = stepping(self);
-    if (host == NULL || dlab_py_require_count(count, 3) < 0) return NULL;
     Py_ssize_t length;
-    const char *name = read_text(args[0], &length);
-    if (name == NULL) return NULL;
+    const char *text = host != NULL ? read_text(name, &length) : NULL;
+    if (text == NULL) return NULL;
+    if (!(0 <= least && least <= most && most * 1e9 <= (double)DLAB_TIME_MAX))
+        return PyErr_Format(PyExc_ValueError, "the time of the timer %s is out of range", text);
+    const int64_t least_ns = llround(least * 1e9);
+    const int64_t most_ns = most == least ? least_ns : llround(most * 1e9);
+    return done(host, dlab_hosted_set_timer(host->hosted, text, (size_t)length, least_ns, most_ns));
+}
+
+static PyObject *host_set_timer(PyObject *self, PyObject *const *args, Py_ssize_t count)
+{
+    if (dlab_py_require_count(count, 3) < 0) return NULL;
     const double least = PyFloat_AsDouble(args[1]);
     if (least == -1 && PyErr_Occurred()) return NULL;
     const double most = PyFloat_AsDouble(args[2]);
     if (most == -1 && PyErr_Occurred()) return NULL;
-    if (!(0 <= least && least <= most && most * 1e9 <= (double)DLAB_TIME_MAX))
-        return PyErr_Format(PyExc_ValueError, "the time of the timer %s is out of range", name);
-    return done(host, dlab_hosted_set_timer(host->hosted, name, (size_t)length, llround(least * 1e9),
-                                            llround(most * 1e9)));
+    return dlab_py_host_start_timer(self, args[0], least, most);
 }
 
 /* Call an action of the core that takes one str or bytes argument. */
@@ -320,7 +326,7 @@ static PyMethodDef host_methods[] = {
     { "send", DLAB_PY_FAST_METHOD(dlab_py_host_send), METH_FASTCALL,
       PyDoc_STR("Send a dict to the node with this number; optionally its size.") },
     { "work", host_work, METH_O, PyDoc_STR("Keep the processor busy for this time in s.") },
-    { "set_timer", DLAB_PY_FAST_METHOD(dlab_py_host_set_timer), METH_FASTCALL,
+    { "set_timer", DLAB_PY_FAST_METHOD(host_set_timer), METH_FASTCALL,
       PyDoc_STR("The named timer fires in least to most s.") },
     { "cancel", dlab_py_host_cancel, METH_O, PyDoc_STR("The named timer does not fire.") },
     { "persist", host_persist, METH_O, PyDoc_STR("These bytes replace what the disk holds.") },

@@ -29,7 +29,7 @@ int dlab_py_host_init(PyObject *module, dlab_py_state *state);
 
 /* The methods `cancel`, `set_timer` and `send` of a Host. */
 PyObject *dlab_py_host_cancel(PyObject *self, PyObject *name);
-PyObject *dlab_py_host_set_timer(PyObject *self, PyObject *const *args, Py_ssize_t count);
+PyObject *dlab_py_host_start_timer(PyObject *self, PyObject *name, double least, double most);
 PyObject *dlab_py_host_send(PyObject *self, PyObject *const *args, Py_ssize_t count);
 
 /* Cast a function with the convention METH_FASTCALL for a table of methods. */

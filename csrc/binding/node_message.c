@@ -61,6 +61,15 @@ static PyObject *share_string(PyObject *cache, const char *bytes, Py_ssize_t len
     return string;
 }
 
+PyObject *dlab_py_shared_string(PyObject *strings, const char *text, size_t length)
+{
+    if (!PyList_CheckExact(strings) || Py_SIZE(strings) == 0)
+        return PyErr_Format(PyExc_TypeError, "expected a list that is not empty");
+    uint32_t hash = 0;
+    for (size_t k = 0; k < length; k++) hash = 31 * hash + (unsigned char)text[k];
+    return share_string(strings, text, (Py_ssize_t)length, hash);
+}
+
 /* Python's json module resolves the escapes of a string, which is given with its closing quote. */
 static PyObject *unescape_string(const char *bytes, Py_ssize_t length)
 {

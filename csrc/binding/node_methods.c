@@ -17,13 +17,19 @@ static PyObject *find_handler(dlab_py_state *state, PyObject *node, PyObject *me
     return PyObject_CallMethod(node, "_dl_find_handler", "(O)", message);
 }
 
-/* Call the handler. If tasks are involved, the node's `_dl_start_handler` decides on the result. */
-static PyObject *dispatch(dlab_py_state *state, PyObject *node, PyObject *message)
+static PyObject *call_handler_of(dlab_py_state *state, PyObject *node, PyObject *message)
 {
     PyObject *handler = find_handler(state, node, message);
     PyObject *values[] = { NULL, message };
     PyObject *result = handler != NULL ? dlab_py_vectorcall(handler, values + 1, 1, NULL) : NULL;
     Py_XDECREF(handler);
+    return result;
+}
+
+/* Call the handler. If tasks are involved, the node's `_dl_start_handler` decides on the result. */
+static PyObject *dispatch(dlab_py_state *state, PyObject *node, PyObject *message)
+{
+    PyObject *result = call_handler_of(state, node, message);
     if (result == NULL) return NULL;
     PyObject *tasks = ((dlab_py_node *)node)->tasks;
     const bool is_in_task = dlab_py_is_set(tasks) &&
@@ -44,6 +50,18 @@ static PyObject *node_on_message(PyObject *self, PyTypeObject *base, PyObject *c
     return dispatch(PyType_GetModuleState(base), self, message);
 }
 
+PyObject *dlab_py_handle_message(dlab_py_state *state, PyObject *node, PyObject *message)
+{
+    PyObject *method = PyObject_GetAttr(node, DLAB_PY_NAME(state, on_message));
+    if (method == NULL) return NULL;
+    PyObject *values[] = { NULL, message };
+    PyObject *result = dlab_py_is_method_of(method, node, DLAB_PY_FAST_METHOD(node_on_message))
+                           ? call_handler_of(state, node, message)
+                           : dlab_py_vectorcall(method, values + 1, 1, NULL);
+    Py_DECREF(method);
+    return result;
+}
+
 /* The host of a node if it is that of a simulation, borrowed; otherwise NULL. */
 static PyObject *find_core_host(const dlab_py_state *state, const dlab_py_node *node)
 {
@@ -52,14 +70,43 @@ static PyObject *find_core_host(const dlab_py_state *state, const dlab_py_node *
     return host != NULL && Py_IS_TYPE(host, (PyTypeObject *)state->host) ? host : NULL;
 }
 
-static bool is_plain_range(PyObject *least, PyObject *most)
+/* Clocks. */
+
+static PyObject *read_clock(PyObject *self, bool is_wall)
 {
-    if (!PyFloat_CheckExact(least) || !PyFloat_CheckExact(most)) return false;
-    const double least_seconds = PyFloat_AsDouble(least), most_seconds = PyFloat_AsDouble(most);
-    return 0 <= least_seconds && least_seconds <= most_seconds && most_seconds <= DLAB_PY_SECONDS_MAX;
+    const dlab_py_node *node = (dlab_py_node *)self;
+    dlab_py_state *state = dlab_py_state_of_subclass(Py_TYPE(self));
+    PyObject *name = is_wall ? DLAB_PY_NAME(state, wall) : DLAB_PY_NAME(state, now);
+    if (dlab_py_is_set(node->tasks) && PyObject_TypeCheck(node->tasks, (PyTypeObject *)state->tasks) &&
+        ((dlab_py_tasks *)node->tasks)->is_testing)
+        return PyErr_Format(PyExc_RuntimeError,
+                            "the condition of until reads self.%U, but is not tested when time passes; give "
+                            "until a timeout, or use sleep",
+                            name);
+    if (node->stage == NULL) return PyErr_Format(PyExc_AttributeError, "a node has clocks only in a cluster");
+    const dlab_hosted_input *input = is_wall ? NULL : dlab_py_input_of(state, find_core_host(state, node));
+    return input != NULL ? PyFloat_FromDouble((double)input->now / 1e9) : PyObject_GetAttr(node->stage, name);
 }
 
-/* Set a timer for a float or a pair of floats. The node's `_dl_set_timer` deals with all other cases. */
+static PyObject *node_now(PyObject *self, void *Py_UNUSED(name)) { return read_clock(self, false); }
+static PyObject *node_wall(PyObject *self, void *Py_UNUSED(name)) { return read_clock(self, true); }
+
+static int refuse_clock(PyObject *Py_UNUSED(self), PyObject *Py_UNUSED(value), void *name)
+{
+    PyErr_Format(PyExc_AttributeError,
+                 "self.%s is set by the cluster; choose another name for your attribute", (const char *)name);
+    return -1;
+}
+
+static PyGetSetDef node_properties[] = {
+    { "now", node_now, refuse_clock,
+      PyDoc_STR("The monotonic clock of this node in s. It drifts but never jumps."), DLAB_PY_SLOT("now") },
+    { "wall", node_wall, refuse_clock,
+      PyDoc_STR("The wall clock of this node in s. It can be off and can jump."), DLAB_PY_SLOT("wall") },
+    { NULL, NULL, NULL, NULL, NULL },
+};
+
+/* Set a timer for a usual time. The node's `_dl_set_timer` deals with all other cases. */
 static PyObject *node_set_timer(PyObject *self, PyTypeObject *base, PyObject *const *args, Py_ssize_t count,
                                 PyObject *keywords)
 {
@@ -69,13 +116,11 @@ static PyObject *node_set_timer(PyObject *self, PyTypeObject *base, PyObject *co
         return NULL;
     dlab_py_state *state = PyType_GetModuleState(base);
     PyObject *name = values[0], *after = values[1];
-    const bool is_pair = PyTuple_CheckExact(after) && Py_SIZE(after) == 2;
-    PyObject *least = is_pair ? dlab_py_item(after, 0) : after;
-    PyObject *most = is_pair ? dlab_py_item(after, 1) : after;
     PyObject *host = find_core_host(state, (dlab_py_node *)self);
     const bool has_name = PyUnicode_CheckExact(name) && PyUnicode_GetLength(name) > 0;
-    if (host != NULL && has_name && is_plain_range(least, most))
-        return dlab_py_host_set_timer(host, (PyObject *[]){ name, least, most }, 3);
+    double range[2];
+    const int is_read = host != NULL && has_name ? dlab_py_read_time(state, host, after, range) : 0;
+    if (is_read != 0) return is_read > 0 ? dlab_py_host_start_timer(host, name, range[0], range[1]) : NULL;
     return DLAB_PY_CALL(state, self, set_any_timer, name, after);
 }
 
@@ -103,6 +148,13 @@ static PyMethodDef node_methods[] = {
                 "A pair (least, most) means a random time between the two. A distribution, or its text "
                 "such as\n\"exponential(10ms)\", is drawn anew at each call. A timer of this name that is "
                 "already set is replaced.") },
+    { "pool", DLAB_PY_FAST_METHOD(dlab_py_node_pool), NODE_METHOD,
+      PyDoc_STR(
+          "pool($self, /, name, size=1, key=None, timeout=None)\n--\n\n"
+          "Hold one of ``size`` places, as in ``async with self.pool(\"connections\", 10):``.\n\n"
+          "Tasks get their places in order, or TimeoutError after ``timeout``. Each ``key`` has its own\n"
+          "places, such as a lock for each row. A pool belongs to its node, and a crash resets it.\n"
+          "The returned object has ``busy`` and ``waiting``.") },
     { NULL, NULL, 0, NULL },
 };
 
@@ -122,6 +174,7 @@ int dlab_py_methods_init(PyObject *module, dlab_py_state *state)
     PyType_Slot slots[] = {
         { Py_tp_doc, DLAB_PY_SLOT("The methods of a node that run for every message.") },
         { Py_tp_methods, node_methods },
+        { Py_tp_getset, node_properties },
         DLAB_PY_LIFETIME_SLOTS(node),
         { 0, NULL },
     };

@@ -22,23 +22,34 @@ int dlab_py_node_objects_init(PyObject *module, dlab_py_state *state)
     Py_XDECREF(types);
     if (state->coroutine == NULL || dlab_py_message_init(module, state) < 0 ||
         dlab_py_methods_init(module, state) < 0 || dlab_py_wait_init(module, state) < 0 ||
-        dlab_py_tasks_init(module, state) < 0)
+        dlab_py_tasks_init(module, state) < 0 || dlab_py_places_init(module, state) < 0 ||
+        dlab_py_times_init(module, state) < 0)
         return -1;
     return dlab_py_stage_init(module, state);
 }
 
-PyObject *dlab_py_add_base_type(PyObject *module, const char *name, size_t size, PyType_Slot *slots)
+static PyObject *add_type(PyObject *module, const char *name, size_t size, PyType_Slot *slots, unsigned flags)
 {
     PyType_Spec spec = {
         .name = name,
         .basicsize = (int)size,
-        .flags = Py_TPFLAGS_DEFAULT | Py_TPFLAGS_IMMUTABLETYPE | Py_TPFLAGS_BASETYPE | Py_TPFLAGS_HAVE_GC,
+        .flags = Py_TPFLAGS_DEFAULT | Py_TPFLAGS_IMMUTABLETYPE | Py_TPFLAGS_HAVE_GC | flags,
         .slots = slots,
     };
     PyObject *type = PyType_FromModuleAndSpec(module, &spec, NULL);
     const int result = PyModule_AddObjectRef(module, strrchr(name, '.') + 1, type);
     Py_XDECREF(type);
     return result == 0 ? type : NULL;
+}
+
+PyObject *dlab_py_add_base_type(PyObject *module, const char *name, size_t size, PyType_Slot *slots)
+{
+    return add_type(module, name, size, slots, Py_TPFLAGS_BASETYPE);
+}
+
+PyObject *dlab_py_add_final_type(PyObject *module, const char *name, size_t size, PyType_Slot *slots)
+{
+    return add_type(module, name, size, slots, Py_TPFLAGS_DISALLOW_INSTANTIATION);
 }
 
 int dlab_py_visit_members(PyObject *self, const PyMemberDef *members, visitproc visit, void *arg)
@@ -79,19 +90,27 @@ int dlab_py_require_count(Py_ssize_t count, Py_ssize_t wanted)
     return -1;
 }
 
-int dlab_py_bind_arguments(const char *usage, const char *const *names, PyObject *const *args,
-                           Py_ssize_t count, PyObject *keywords, PyObject **values)
+int dlab_py_bind_optional(const char *usage, const char *const *names, Py_ssize_t required,
+                          PyObject *const *args, Py_ssize_t count, PyObject *keywords, PyObject **values)
 {
     const Py_ssize_t named = keywords != NULL ? Py_SIZE(keywords) : 0;
     Py_ssize_t bound = 0;
-    for (; names[bound] != NULL; bound++) {
-        values[bound] = bound < count ? args[bound] : NULL;
-        for (Py_ssize_t k = 0; values[bound] == NULL && k < named; k++)
-            if (PyUnicode_CompareWithASCIIString(dlab_py_item(keywords, k), names[bound]) == 0)
-                values[bound] = args[count + k];
-        if (values[bound] == NULL) break;
+    bool is_complete = true;
+    for (Py_ssize_t place = 0; names[place] != NULL; place++) {
+        values[place] = place < count ? args[place] : NULL;
+        for (Py_ssize_t k = 0; values[place] == NULL && k < named; k++)
+            if (PyUnicode_CompareWithASCIIString(dlab_py_item(keywords, k), names[place]) == 0)
+                values[place] = args[count + k];
+        if (values[place] != NULL) bound++;
+        else if (place < required) is_complete = false;
     }
-    if (names[bound] == NULL && bound == count + named) return 0;
+    if (is_complete && bound == count + named) return 0;
     PyErr_Format(PyExc_TypeError, "the arguments do not fit %s", usage);
     return -1;
+}
+
+int dlab_py_bind_arguments(const char *usage, const char *const *names, PyObject *const *args,
+                           Py_ssize_t count, PyObject *keywords, PyObject **values)
+{
+    return dlab_py_bind_optional(usage, names, PY_SSIZE_T_MAX, args, count, keywords, values);
 }

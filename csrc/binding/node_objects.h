@@ -33,10 +33,14 @@ typedef struct dlab_py_stage {
     X(ask_size, "_dl_ask_size")           \
     X(cancel, "cancel")                   \
     X(check_address, "_dl_check_address") \
-    X(deliver, "deliver")                 \
+    X(dunder_name, "__name__")            \
+    X(expire, "_expire")                  \
+    X(now, "now")                         \
+    X(wall, "wall")                       \
+    X(sleep_in, "sleep in ")              \
+    X(time_sampler, "_time_sampler")      \
     X(draw_range, "_draw_range")          \
     X(finish, "_finish")                  \
-    X(fire, "fire")                       \
     X(host, "host")                       \
     X(in_reply_to, "in_reply_to")         \
     X(msg_id, "msg_id")                   \
@@ -65,22 +69,23 @@ enum {
     PyObject_CallMethodObjArgs((PyObject *)(object), DLAB_PY_NAME(state, name), __VA_ARGS__, NULL)
 
 /* Define PREFIX_traverse, PREFIX_clear and PREFIX_dealloc for the objects in the table PREFIX_members. */
-#define DLAB_PY_DEFINE_LIFETIME(prefix)                                                \
-    static int prefix##_traverse(PyObject *self, visitproc visit, void *arg)           \
-    {                                                                                  \
-        return dlab_py_visit_members(self, prefix##_members, visit, arg);              \
-    }                                                                                  \
-    static int prefix##_clear(PyObject *self)                                          \
-    {                                                                                  \
-        for (const PyMemberDef *member = prefix##_members; member->name; member++)     \
-            if (dlab_py_holds_object(member)) Py_CLEAR(*dlab_py_member(self, member)); \
-        return 0;                                                                      \
-    }                                                                                  \
-    static void prefix##_dealloc(PyObject *self)                                       \
-    {                                                                                  \
-        PyObject_GC_UnTrack(self);                                                     \
-        (void)prefix##_clear(self);                                                    \
-        dlab_py_free_instance(self);                                                   \
+#define DLAB_PY_DEFINE_LIFETIME(prefix)                                                                    \
+    static int prefix##_traverse(PyObject *self, visitproc visit, void *arg)                               \
+    {                                                                                                      \
+        return dlab_py_visit_members(self, prefix##_members, visit, arg);                                  \
+    }                                                                                                      \
+    static int prefix##_clear(PyObject *self)                                                              \
+    {                                                                                                      \
+        _Pragma("GCC unroll 32") for (size_t k = 0; k + 1 < sizeof prefix##_members / sizeof(PyMemberDef); \
+                                      k++) if (dlab_py_holds_object(&prefix##_members[k]))                 \
+            Py_CLEAR(*dlab_py_member(self, &prefix##_members[k]));                                         \
+        return 0;                                                                                          \
+    }                                                                                                      \
+    static void prefix##_dealloc(PyObject *self)                                                           \
+    {                                                                                                      \
+        PyObject_GC_UnTrack(self);                                                                         \
+        (void)prefix##_clear(self);                                                                        \
+        dlab_py_free_instance(self);                                                                       \
     }
 
 /* The slots of a type for these functions and that table. */
@@ -111,10 +116,29 @@ static inline int dlab_py_discard(PyObject *result)
     return result != NULL ? 0 : -1;
 }
 
+/* A new instance of one of the module's types, filled with zeros; NULL with an exception. */
+static inline void *dlab_py_allocate(PyObject *type) { return PyType_GenericAlloc((PyTypeObject *)type, 0); }
+
+/* Whether an attribute of an object is its method with this function, and so is not overridden. */
+static inline bool dlab_py_is_method_of(PyObject *method, PyObject *object, PyCFunction function)
+{
+    return PyCFunction_Check(method) && PyCFunction_GetFunction(method) == function &&
+           PyCFunction_GetSelf(method) == object;
+}
+
+/* The input of the step under way if this host is the core's; otherwise NULL. */
+static inline const dlab_hosted_input *dlab_py_input_of(const dlab_py_state *state, PyObject *host)
+{
+    return host != NULL && Py_IS_TYPE(host, (PyTypeObject *)state->host) ? ((dlab_py_host *)host)->input
+                                                                         : NULL;
+}
+
 /* node_objects.c: create the names and all base classes. */
 int dlab_py_node_objects_init(PyObject *module, dlab_py_state *state);
 /* Add a type with garbage collection to the module, and return it borrowed; NULL with an exception. */
 PyObject *dlab_py_add_base_type(PyObject *module, const char *name, size_t size, PyType_Slot *slots);
+/* Likewise, for a type that Python can neither instantiate nor derive from. */
+PyObject *dlab_py_add_final_type(PyObject *module, const char *name, size_t size, PyType_Slot *slots);
 /* Show the garbage collector the type of an object, and the objects among its members. */
 int dlab_py_visit_members(PyObject *self, const PyMemberDef *members, visitproc visit, void *arg);
 /* The state of the module, from one of these types or a subclass in Python. */
@@ -129,12 +153,23 @@ int dlab_py_require_count(Py_ssize_t count, Py_ssize_t wanted);
  * required, and may be keywords. Returns -1 with a TypeError that shows the usage. */
 int dlab_py_bind_arguments(const char *usage, const char *const *names, PyObject *const *args,
                            Py_ssize_t count, PyObject *keywords, PyObject **values);
+/* Likewise, but only the first `required` are required. The value of another may be NULL. */
+int dlab_py_bind_optional(const char *usage, const char *const *names, Py_ssize_t required,
+                          PyObject *const *args, Py_ssize_t count, PyObject *keywords, PyObject **values);
+
+/* node_times.c: create the dict TIMES. */
+int dlab_py_times_init(PyObject *module, dlab_py_state *state);
+/* Read a time of a usual form as a range in s, and draw it if it is a distribution. Returns 1 if it has done
+ * so, 0 if the time is left to _nodes/times.py, and -1 with an exception. */
+int dlab_py_read_time(dlab_py_state *state, PyObject *host, PyObject *time, double range[2]);
 
 /* node_message.c: create the type MessageBase. */
 int dlab_py_message_init(PyObject *module, dlab_py_state *state);
 /* A new message of this type, from a JSON text. `strings` is a list that keeps strings for later calls. */
 PyObject *dlab_py_read_message(PyObject *type, PyObject *src, PyObject *dest, const char *text,
                                PyObject *strings);
+/* A new reference to the string of a text, which `strings` keeps for later calls. */
+PyObject *dlab_py_shared_string(PyObject *strings, const char *text, size_t length);
 /* The body of a MessageBase, borrowed; NULL if it has none. */
 PyObject *dlab_py_message_body(PyObject *message);
 /* A new tuple of the sender of a MessageBase and its msg_id or None. */
@@ -150,12 +185,14 @@ PyObject *dlab_py_node_reply(PyObject *self, PyTypeObject *base, PyObject *const
 
 /* node_methods.c: create the type NodeBase. */
 int dlab_py_methods_init(PyObject *module, dlab_py_state *state);
+/* Give a message to the node's `on_message`. The coroutine of a handler may be returned unstarted. */
+PyObject *dlab_py_handle_message(dlab_py_state *state, PyObject *node, PyObject *message);
 
 /* node_stage.c: create the type StageBase. */
 int dlab_py_stage_init(PyObject *module, dlab_py_state *state);
 /* Whether `step` is the method of a StageBase, and not that of a subclass. */
 bool dlab_py_is_own_step(PyObject *step);
-/* Take the step for a message without making objects of its arguments. The body ends with a zero byte. */
-PyObject *dlab_py_stage_receive(PyObject *stage, uint32_t node, uint32_t sender, const char *body);
+/* Take the step for a message or a timer, without making objects of its arguments. */
+PyObject *dlab_py_stage_receive(PyObject *stage, const dlab_hosted_input *input);
 
 #endif

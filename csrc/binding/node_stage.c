@@ -27,15 +27,16 @@ static PyObject *call_handler(dlab_py_stage *stage, const stage_event *event, Py
                               dlab_py_tasks *tasks)
 {
     dlab_py_state *state = stage->state;
+    const bool asks_tasks = tasks != NULL && !tasks->is_enclosed;
     if (event->kind == DLAB_HOSTED_TIMER)
-        return tasks != NULL ? DLAB_PY_CALL(state, tasks, fire, event->data)
-                             : DLAB_PY_CALL(state, node, on_timer, event->data);
+        return asks_tasks ? dlab_py_tasks_fire((PyObject *)tasks, event->data)
+                          : DLAB_PY_CALL(state, node, on_timer, event->data);
     if (event->kind != DLAB_HOSTED_MESSAGE)
         return PyObject_CallMethod((PyObject *)stage, "_start", "lnO", event->kind, event->node, event->data);
     PyObject *message = read_message(stage, event);
     if (message == NULL) return NULL;
-    PyObject *result = tasks != NULL ? DLAB_PY_CALL(state, tasks, deliver, message)
-                                     : DLAB_PY_CALL(state, node, on_message, message);
+    PyObject *result = asks_tasks ? dlab_py_tasks_deliver((PyObject *)tasks, message)
+                                  : dlab_py_handle_message(state, node, message);
     Py_DECREF(message);
     return result;
 }
@@ -52,8 +53,8 @@ static int step_without_tasks(dlab_py_stage *stage, const stage_event *event, Py
     dlab_py_state *state = stage->state;
     PyObject *result = call_handler(stage, event, node, NULL);
     if (result == NULL) return -1;
-    PyObject *tasks = Py_IS_TYPE(result, (PyTypeObject *)state->coroutine)
-                          ? PyObject_CallMethod((PyObject *)stage, "_tasks_of", "(O)", node)
+    PyObject *tasks = dlab_py_is_coroutine(state, result)
+                          ? Py_XNewRef((PyObject *)dlab_py_tasks_of(state, node))
                           : tasks_or_none(node);
     int code = tasks == Py_None ? 0 : -1;
     if (dlab_py_is_set(tasks) && dlab_py_instance_of(state->tasks, tasks) != NULL)
@@ -116,12 +117,17 @@ bool dlab_py_is_own_step(PyObject *step)
     return PyCFunction_Check(step) && PyCFunction_GetFunction(step) == DLAB_PY_FAST_METHOD(stage_step);
 }
 
-PyObject *dlab_py_stage_receive(PyObject *stage, uint32_t node, uint32_t sender, const char *body)
+PyObject *dlab_py_stage_receive(PyObject *stage, const dlab_hosted_input *input)
 {
-    const stage_event event = {
-        .kind = DLAB_HOSTED_MESSAGE, .node = (Py_ssize_t)node, .sender = sender, .body = body
-    };
-    return take_step(stage, &event);
+    stage_event event = { .kind = input->event, .node = (Py_ssize_t)input->node, .sender = input->from };
+    PyObject *strings = ((dlab_py_stage *)stage)->strings;
+    if (input->event == DLAB_HOSTED_MESSAGE) event.body = input->data.at;
+    else if (strings != NULL &&
+             (event.data = dlab_py_shared_string(strings, input->data.at, input->data.length)) == NULL)
+        return NULL;
+    PyObject *result = take_step(stage, &event);
+    Py_XDECREF(event.data);
+    return result;
 }
 
 static PyObject *stage_new(PyTypeObject *type, PyObject *Py_UNUSED(args), PyObject *Py_UNUSED(kwargs))

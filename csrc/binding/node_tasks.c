@@ -1,8 +1,61 @@
-/* The types TasksBase and RunnerBase: a step of a node resumes coroutines until all of them wait. How a task
- * ends, is cancelled or awaits another is left to the subclass in _nodes/tasks.py. */
+/* The types TasksBase and Runner: a step of a node resumes coroutines until all of them wait. How a task
+ * fails, is cancelled or awaits another is left to the subclass in _nodes/tasks.py. */
 #include "binding/node_tasks.h"
 
 /* Running a task. */
+
+dlab_py_tasks *dlab_py_tasks_of(dlab_py_state *state, PyObject *object)
+{
+    dlab_py_node *node = (dlab_py_node *)object;
+    if (!dlab_py_is_set(node->tasks) &&
+        dlab_py_discard(PyObject_CallMethod(object, "_dl_tasks_of", NULL)) < 0)
+        return NULL;
+    return dlab_py_instance_of(state->tasks, node->tasks);
+}
+
+/* Return a new runner for a coroutine. The creator is a runner or None. */
+static PyObject *add_runner(dlab_py_tasks *tasks, PyObject *coroutine, PyObject *creator)
+{
+    dlab_py_runner *runner = dlab_py_allocate(tasks->state->runner);
+    if (runner == NULL) return NULL;
+    runner->coroutine = Py_NewRef(coroutine);
+    runner->creator = Py_NewRef(creator);
+    runner->name = PyObject_GetAttr(coroutine, DLAB_PY_NAME(tasks->state, dunder_name));
+    if (runner->name == NULL && PyErr_ExceptionMatches(PyExc_AttributeError)) {
+        PyErr_Clear();
+        runner->name = PyUnicode_FromString("a task");
+    }
+    if (runner->name == NULL || PyDict_SetItem(tasks->runners, (PyObject *)runner, Py_None) < 0)
+        Py_CLEAR(runner);
+    return (PyObject *)runner;
+}
+
+/* Record how a task has ended. The subclass's `_finish` deals with errors and cancellations. */
+static int finish(dlab_py_tasks *tasks, dlab_py_runner *runner, PyObject *value, PyObject *error)
+{
+    if (PyDict_DelItem(tasks->runners, (PyObject *)runner) < 0) return -1;
+    runner->is_done = true;
+    dlab_py_replace(&runner->value, Py_NewRef(value));
+    PyObject *awaiters = runner->awaiters;
+    for (Py_ssize_t k = 0; awaiters != NULL && PyList_CheckExact(awaiters) && k < Py_SIZE(awaiters); k++)
+        if (dlab_py_wake(tasks, dlab_py_item(awaiters, k), Py_None) < 0) return -1;
+    if (error != Py_None || runner->must_cancel || dlab_py_is_set(runner->failed_children))
+        return dlab_py_discard(DLAB_PY_CALL(tasks->state, tasks, finish, runner, error));
+    Py_CLEAR(runner->creator); /* or a chain of tasks that each start the next would never be freed */
+    return 0;
+}
+
+/* Resuming a task has raised an exception. The subclass's `_catch` raises it again unless it only ends the
+ * task, and returns the task's value and error. */
+static int finish_with_exception(dlab_py_tasks *tasks, dlab_py_runner *runner, PyObject *raised)
+{
+    PyObject *value, *error;
+    PyObject *pair = PyObject_CallMethod((PyObject *)tasks, "_catch", "(O)", raised);
+    const bool is_pair = pair != NULL && PyArg_ParseTuple(pair, "OO", &value, &error);
+    const int code = is_pair ? finish(tasks, runner, value, error) : -1;
+    Py_XDECREF(pair);
+    return code;
+}
 
 /* Record what a coroutine has yielded. The subclass's `_suspend` handles all but a wait. */
 static int suspend(dlab_py_tasks *tasks, dlab_py_runner *runner, PyObject *awaited)
@@ -28,9 +81,8 @@ static int resume(dlab_py_tasks *tasks, dlab_py_runner *runner, PyObject *error)
 
     int code;
     if (status == PYGEN_NEXT) code = suspend(tasks, runner, result);
-    else if (status == PYGEN_RETURN)
-        code = dlab_py_discard(DLAB_PY_CALL(tasks->state, tasks, finish, runner, result, Py_None));
-    else code = dlab_py_discard(PyObject_CallMethod((PyObject *)tasks, "_catch", "OO", runner, result));
+    else if (status == PYGEN_RETURN) code = finish(tasks, runner, result, Py_None);
+    else code = finish_with_exception(tasks, runner, result);
     Py_XDECREF(result);
     return code;
 }
@@ -47,6 +99,12 @@ static int advance(dlab_py_tasks *tasks, PyObject *object)
         dlab_py_replace(&error, PyObject_CallMethod((PyObject *)tasks, "_make_cancellation", NULL));
         if (error == NULL) return -1;
     }
+    /* A task that is cancelled after it has got a place never enters the block that would free it. */
+    if (runner->granted != NULL && dlab_py_is_set(error) && dlab_py_free_place(tasks, runner->granted) < 0) {
+        Py_DECREF(error);
+        return -1;
+    }
+    Py_CLEAR(runner->granted);
 
     PyObject *outer = tasks->current;
     tasks->current = Py_NewRef(object);
@@ -67,25 +125,54 @@ int dlab_py_wake(dlab_py_tasks *tasks, PyObject *object, PyObject *error)
 
 /* Steps. */
 
-/* Run the ready tasks in order, also those that become ready meanwhile, until there is a mistake. */
+/* End the oldest wait whose condition holds or raises an exception, and run its task at once, so that the
+ * condition still holds. Returns 1 if there was one, 0 if not, and -1 with an exception. */
+static int resume_first_satisfied(dlab_py_tasks *tasks)
+{
+    for (Py_ssize_t k = 0; k < Py_SIZE(tasks->conditions); k++) {
+        dlab_py_wait *wait = (dlab_py_wait *)Py_NewRef(dlab_py_item(tasks->conditions, k));
+        PyObject *condition = Py_NewRef(wait->condition);
+        int code = wait->runner != NULL ? dlab_py_test_condition(tasks, condition) : 0;
+        Py_DECREF(condition);
+        if (code != 0 && wait->runner != NULL) { /* the condition has not cancelled its own task */
+            dlab_py_runner *runner = (dlab_py_runner *)wait->runner;
+            wait->runner = NULL;
+            dlab_py_replace(&runner->pending_error, code < 0 ? dlab_py_take_exception() : NULL);
+            Py_CLEAR(runner->waits_for);
+            const bool has_failed =
+                dlab_py_end_wait(tasks, wait, Py_None, Py_None) < 0 || advance(tasks, (PyObject *)runner) < 0;
+            code = has_failed ? -1 : 1;
+            Py_DECREF((PyObject *)runner);
+        }
+        Py_DECREF((PyObject *)wait);
+        if (code != 0) return code;
+    }
+    return 0;
+}
+
+/* Run the ready tasks in order, also those that become ready meanwhile, until there is a mistake. The
+ * conditions are tested before each of them, and at the end. */
 static int run_ready(dlab_py_tasks *tasks)
 {
     int code = 0;
     Py_ssize_t done = 0;
-    for (; code == 0 && done < Py_SIZE(tasks->ready) && !dlab_py_is_set(tasks->mistake); done++) {
+    while (code >= 0 && !dlab_py_is_set(tasks->mistake)) {
+        if ((code = resume_first_satisfied(tasks)) != 0) continue;
+        if (done >= Py_SIZE(tasks->ready)) break;
         /* The list lets go of the runner now, so that a long step does not keep finished tasks. */
         PyObject *runner = Py_NewRef(dlab_py_item(tasks->ready, done));
-        (void)PyList_SetItem(tasks->ready, done, Py_NewRef(Py_None));
+        (void)PyList_SetItem(tasks->ready, done++, Py_NewRef(Py_None));
         code = advance(tasks, runner);
         Py_DECREF(runner);
     }
-    return done > 0 && PyList_SetSlice(tasks->ready, 0, done, NULL) < 0 ? -1 : code;
+    if (done > 0 && PyList_SetSlice(tasks->ready, 0, done, NULL) < 0) return -1;
+    return code < 0 ? -1 : 0;
 }
 
 static int finish_step(dlab_py_tasks *tasks, PyObject *result)
 {
-    if (Py_IS_TYPE(result, (PyTypeObject *)tasks->state->coroutine)) {
-        PyObject *runner = PyObject_CallMethod((PyObject *)tasks, "_add", "OO", result, Py_None);
+    if (dlab_py_is_coroutine(tasks->state, result)) {
+        PyObject *runner = add_runner(tasks, result, Py_None);
         const int code = runner != NULL ? advance(tasks, runner) : -1;
         Py_XDECREF(runner);
         if (code < 0) return -1;
@@ -114,6 +201,11 @@ static PyObject *tasks_step(PyObject *self, PyObject *const *args, Py_ssize_t co
     return dlab_py_end_step(tasks, result) < 0 ? NULL : Py_NewRef(Py_None);
 }
 
+static PyObject *tasks_add(PyObject *self, PyObject *const *args, Py_ssize_t count)
+{
+    return dlab_py_require_count(count, 2) < 0 ? NULL : add_runner((dlab_py_tasks *)self, args[0], args[1]);
+}
+
 static PyObject *tasks_advance(PyObject *self, PyObject *runner)
 {
     return advance((dlab_py_tasks *)self, runner) < 0 ? NULL : Py_NewRef(Py_None);
@@ -133,9 +225,12 @@ static PyObject *tasks_new(PyTypeObject *type, PyObject *Py_UNUSED(args), PyObje
     tasks->state = dlab_py_state_of_subclass(type);
     tasks->node = Py_NewRef(Py_None);
     tasks->host = Py_NewRef(Py_None);
-    if ((tasks->calls = PyDict_New()) == NULL || (tasks->timers = PyDict_New()) == NULL ||
-        (tasks->timer_pools = PyDict_New()) == NULL || (tasks->ready = PyList_New(0)) == NULL)
-        Py_CLEAR(tasks);
+    PyObject **dicts[] = { &tasks->calls, &tasks->timers,         &tasks->timer_pools,     &tasks->runners,
+                           &tasks->pools, &tasks->sleep_purposes, &tasks->timeout_purposes };
+    bool is_made = (tasks->ready = PyList_New(0)) != NULL && (tasks->conditions = PyList_New(0)) != NULL;
+    for (size_t k = 0; is_made && k < sizeof dicts / sizeof *dicts; k++)
+        is_made = (*dicts[k] = PyDict_New()) != NULL;
+    if (!is_made) Py_CLEAR(tasks);
     return (PyObject *)tasks;
 }
 
@@ -148,8 +243,13 @@ static const PyMemberDef tasks_members[] = {
     { "ready", T_OBJECT, offsetof(dlab_py_tasks, ready), READONLY, NULL },
     { "current", T_OBJECT, offsetof(dlab_py_tasks, current), READONLY, NULL },
     { "mistake", T_OBJECT, offsetof(dlab_py_tasks, mistake), 0, NULL },
-    { "_last_type", T_OBJECT, offsetof(dlab_py_tasks, last_type), READONLY, NULL },
-    { "_last_purpose", T_OBJECT, offsetof(dlab_py_tasks, last_purpose), READONLY, NULL },
+    { "runners", T_OBJECT, offsetof(dlab_py_tasks, runners), READONLY, NULL },
+    { "conditions", T_OBJECT, offsetof(dlab_py_tasks, conditions), READONLY, NULL },
+    { "pools", T_OBJECT, offsetof(dlab_py_tasks, pools), READONLY, NULL },
+    { "_sleep_purposes", T_OBJECT, offsetof(dlab_py_tasks, sleep_purposes), READONLY, NULL },
+    { "_timeout_purposes", T_OBJECT, offsetof(dlab_py_tasks, timeout_purposes), READONLY, NULL },
+    { "has_ended", T_BOOL, offsetof(dlab_py_tasks, has_ended), 0, NULL },
+    { "is_enclosed", T_BOOL, offsetof(dlab_py_tasks, is_enclosed), 0, NULL },
     { "first_id", T_LONGLONG, offsetof(dlab_py_tasks, first_id), 0, NULL },
     { "next_id", T_LONGLONG, offsetof(dlab_py_tasks, next_id), 0, NULL },
     { "id_step", T_LONGLONG, offsetof(dlab_py_tasks, id_step), 0, NULL },
@@ -164,10 +264,13 @@ static PyMethodDef tasks_methods[] = {
     { "advance", tasks_advance, METH_O, PyDoc_STR("Run a task until it waits or ends.") },
     { "wake", DLAB_PY_FAST_METHOD(tasks_wake), METH_FASTCALL,
       PyDoc_STR("Let a task go on in this step, with an exception or None.") },
-    { "set_timer", DLAB_PY_FAST_METHOD(dlab_py_tasks_set_timer), METH_FASTCALL,
-      PyDoc_STR("Give a wait a timer whose name begins with this purpose, for this time.") },
-    { "free_timer", dlab_py_tasks_free_timer, METH_O,
-      PyDoc_STR("Take from a wait its timer, which has fired.") },
+    { "add", DLAB_PY_FAST_METHOD(tasks_add), METH_FASTCALL,
+      PyDoc_STR("Return a runner for a coroutine, whose creator is a runner or None.") },
+    { "sleep", dlab_py_tasks_sleep, METH_O, PyDoc_STR("Return a wait that ends after this time.") },
+    { "until", DLAB_PY_FAST_METHOD(dlab_py_tasks_until), METH_FASTCALL,
+      PyDoc_STR("Return a wait for a condition, with a timeout or None.") },
+    { "fire", dlab_py_tasks_fire, METH_O,
+      PyDoc_STR("End the wait that has this timer, or handle a timer of the user.") },
     { "send_requests", DLAB_PY_FAST_METHOD(dlab_py_tasks_send_requests), METH_FASTCALL,
       PyDoc_STR("Let a wait ask these destinations with this body, with a timeout or None.") },
     { "is_reply", dlab_py_tasks_is_reply, METH_O,
@@ -183,7 +286,18 @@ static const PyMemberDef runner_members[] = {
     { "coroutine", T_OBJECT_EX, offsetof(dlab_py_runner, coroutine), 0, NULL },
     { "waits_for", T_OBJECT, offsetof(dlab_py_runner, waits_for), 0, NULL },
     { "pending_error", T_OBJECT, offsetof(dlab_py_runner, pending_error), 0, NULL },
+    { "granted", T_OBJECT, offsetof(dlab_py_runner, granted), READONLY, NULL },
+    { "name", T_OBJECT, offsetof(dlab_py_runner, name), READONLY, NULL },
+    { "creator", T_OBJECT, offsetof(dlab_py_runner, creator), 0, NULL },
+    { "awaiters", T_OBJECT, offsetof(dlab_py_runner, awaiters), 0, NULL },
+    { "failed_children", T_OBJECT, offsetof(dlab_py_runner, failed_children), 0, NULL },
+    { "value", T_OBJECT, offsetof(dlab_py_runner, value), 0, NULL },
+    { "error", T_OBJECT, offsetof(dlab_py_runner, error), 0, NULL },
+    { "failed_at", T_DOUBLE, offsetof(dlab_py_runner, failed_at), 0, NULL },
     { "must_cancel", T_BOOL, offsetof(dlab_py_runner, must_cancel), 0, NULL },
+    { "is_cancel_requested", T_BOOL, offsetof(dlab_py_runner, is_cancel_requested), 0, NULL },
+    { "is_done", T_BOOL, offsetof(dlab_py_runner, is_done), 0, NULL },
+    { "is_held", T_BOOL, offsetof(dlab_py_runner, is_held), 0, NULL },
     { NULL, 0, 0, 0, NULL },
 };
 
@@ -207,6 +321,6 @@ int dlab_py_tasks_init(PyObject *module, dlab_py_state *state)
         dlab_py_add_base_type(module, "distlab._core.TasksBase", sizeof(dlab_py_tasks), tasks_slots));
     if (state->tasks == NULL) return -1;
     state->runner = Py_XNewRef(
-        dlab_py_add_base_type(module, "distlab._core.RunnerBase", sizeof(dlab_py_runner), runner_slots));
+        dlab_py_add_final_type(module, "distlab._core.Runner", sizeof(dlab_py_runner), runner_slots));
     return state->runner != NULL ? 0 : -1;
 }

@@ -1,4 +1,4 @@
-/* The type WaitBase, and how the tasks of a node begin and end a wait: its timer, requests and replies. */
+/* The type Wait, and how the tasks of a node begin and end a wait: its timer, requests or condition. */
 #include "binding/node_tasks.h"
 
 /* Timers. A wait takes the free timer of its purpose with the lowest number. So the names stay few, and
@@ -38,9 +38,8 @@ static int find_free_timer(dlab_py_tasks *tasks, PyObject *purpose, timer_place 
     return place->name != NULL ? 1 : -1;
 }
 
-/* Set a timer for between `least` and `most` seconds. The subclass's `_add_timer` enlarges a full pool. */
-static int take_timer(dlab_py_tasks *tasks, dlab_py_wait *wait, PyObject *purpose, PyObject *least,
-                      PyObject *most)
+/* Set a timer for a range of seconds. The subclass's `_add_timer` enlarges a full pool. */
+static int take_timer(dlab_py_tasks *tasks, dlab_py_wait *wait, PyObject *purpose, const double range[2])
 {
     timer_place place;
     int is_free;
@@ -53,21 +52,38 @@ static int take_timer(dlab_py_tasks *tasks, dlab_py_wait *wait, PyObject *purpos
     dlab_py_replace(&wait->taken_timers, Py_NewRef(place.taken));
     dlab_py_replace(&wait->timer, Py_NewRef(place.name));
     if (has_core_host(tasks))
-        return dlab_py_discard(
-            dlab_py_host_set_timer(tasks->host, (PyObject *[]){ wait->timer, least, most }, 3));
-    return dlab_py_discard(DLAB_PY_CALL(tasks->state, tasks->host, set_timer, wait->timer, least, most));
+        return dlab_py_discard(dlab_py_host_start_timer(tasks->host, wait->timer, range[0], range[1]));
+    return dlab_py_discard(
+        PyObject_CallMethod(tasks->host, "set_timer", "Odd", wait->timer, range[0], range[1]));
 }
 
-/* Let a wait expire after a time. The subclass's `_draw_range` reads any time but plain seconds. */
-static int set_timer(dlab_py_tasks *tasks, dlab_py_wait *wait, PyObject *purpose, PyObject *time)
+/* Read a time as a range of seconds. The subclass's `_draw_range` deals with the unusual ones. */
+static int draw_range(dlab_py_tasks *tasks, PyObject *time, double range[2])
 {
-    const double seconds = PyFloat_CheckExact(time) ? PyFloat_AsDouble(time) : -1;
-    if (0 <= seconds && seconds <= DLAB_PY_SECONDS_MAX) return take_timer(tasks, wait, purpose, time, time);
-    PyObject *range = DLAB_PY_CALL(tasks->state, tasks, draw_range, time);
-    PyObject *most = range != NULL ? PyTuple_GetItem(range, 1) : NULL;
-    const int code = most != NULL ? take_timer(tasks, wait, purpose, PyTuple_GetItem(range, 0), most) : -1;
-    Py_XDECREF(range);
-    return code;
+    const int is_read = dlab_py_read_time(tasks->state, tasks->host, time, range);
+    if (is_read != 0) return is_read < 0 ? -1 : 0;
+    PyObject *pair = DLAB_PY_CALL(tasks->state, tasks, draw_range, time);
+    const bool is_pair = pair != NULL && PyArg_ParseTuple(pair, "dd", &range[0], &range[1]);
+    Py_XDECREF(pair);
+    return is_pair ? 0 : -1;
+}
+
+/* The purpose of a timer, borrowed from `known`, which keeps the concatenation for each subject. */
+static PyObject *name_purpose(PyObject *known, PyObject *prefix, PyObject *subject)
+{
+    PyObject *purpose = PyDict_GetItemWithError(known, subject);
+    if (purpose != NULL || PyErr_Occurred()) return purpose;
+    purpose = PyUnicode_FromFormat("%U%S", prefix, subject);
+    const int code = purpose != NULL ? PyDict_SetItem(known, subject, purpose) : -1;
+    Py_XDECREF(purpose);
+    return code == 0 ? purpose : NULL;
+}
+
+static int start_timeout(dlab_py_tasks *tasks, dlab_py_wait *wait, PyObject *subject, const double range[2])
+{
+    PyObject *purpose =
+        name_purpose(tasks->timeout_purposes, DLAB_PY_NAME(tasks->state, timeout_of), subject);
+    return purpose != NULL ? take_timer(tasks, wait, purpose, range) : -1;
 }
 
 static int free_timer(dlab_py_tasks *tasks, dlab_py_wait *wait)
@@ -80,19 +96,115 @@ static int free_timer(dlab_py_tasks *tasks, dlab_py_wait *wait)
     return code;
 }
 
-PyObject *dlab_py_tasks_set_timer(PyObject *self, PyObject *const *args, Py_ssize_t count)
+/* The name of the running task, as a new reference. */
+static PyObject *name_current(const dlab_py_tasks *tasks)
 {
-    dlab_py_tasks *tasks = (dlab_py_tasks *)self;
-    if (dlab_py_require_count(count, 3) < 0) return NULL;
-    dlab_py_wait *wait = dlab_py_instance_of(tasks->state->wait, args[0]);
-    return wait == NULL || set_timer(tasks, wait, args[1], args[2]) < 0 ? NULL : Py_NewRef(Py_None);
+    if (tasks->current == NULL) return PyUnicode_FromString("a task");
+    return Py_NewRef(((dlab_py_runner *)tasks->current)->name);
 }
 
-PyObject *dlab_py_tasks_free_timer(PyObject *self, PyObject *object)
+PyObject *dlab_py_tasks_sleep(PyObject *self, PyObject *time)
 {
     dlab_py_tasks *tasks = (dlab_py_tasks *)self;
+    double range[2];
+    PyObject *name = draw_range(tasks, time, range) == 0 ? name_current(tasks) : NULL;
+    if (name == NULL) return NULL;
+    PyObject *purpose = name_purpose(tasks->sleep_purposes, DLAB_PY_NAME(tasks->state, sleep_in), name);
+    Py_DECREF(name);
+    dlab_py_wait *wait = purpose != NULL ? dlab_py_allocate(tasks->state->wait) : NULL;
+    if (wait != NULL && take_timer(tasks, wait, purpose, range) < 0) Py_CLEAR(wait);
+    return (PyObject *)wait;
+}
+
+/* Timeouts. */
+
+/* The subclass's `_expire` returns the TimeoutError of a wait. */
+static PyObject *make_timeout(dlab_py_tasks *tasks, dlab_py_wait *wait)
+{
+    if (wait->places != NULL) dlab_py_count_timeout(tasks, wait);
+    return DLAB_PY_CALL(tasks->state, tasks, expire, wait);
+}
+
+int dlab_py_limit_wait(dlab_py_tasks *tasks, dlab_py_wait *wait, PyObject *subject, PyObject *timeout)
+{
+    double range[2];
+    if (draw_range(tasks, timeout, range) < 0) return -1;
+    if (range[1] > 0) return start_timeout(tasks, wait, subject, range);
+    PyObject *error = make_timeout(tasks, wait);
+    if (error != NULL && dlab_py_end_wait(tasks, wait, Py_None, Py_None) == 0)
+        PyErr_SetObject((PyObject *)Py_TYPE(error), error);
+    Py_XDECREF(error);
+    return -1;
+}
+
+PyObject *dlab_py_tasks_fire(PyObject *self, PyObject *name)
+{
+    dlab_py_tasks *tasks = (dlab_py_tasks *)self;
+    PyObject *object = PyDict_GetItemWithError(tasks->timers, name);
+    if (object == NULL)
+        return PyErr_Occurred() ? NULL : DLAB_PY_CALL(tasks->state, tasks->node, on_timer, name);
+    if (object == Py_None) Py_RETURN_NONE;
     dlab_py_wait *wait = dlab_py_instance_of(tasks->state->wait, object);
-    return wait == NULL || free_timer(tasks, wait) < 0 ? NULL : Py_NewRef(Py_None);
+    if (wait == NULL) return NULL;
+
+    Py_INCREF(object);
+    const bool is_sleep = wait->dests == NULL && wait->condition == NULL && wait->places == NULL;
+    PyObject *error = NULL;
+    if (free_timer(tasks, wait) == 0) error = is_sleep ? Py_NewRef(Py_None) : make_timeout(tasks, wait);
+    const int code = error != NULL ? dlab_py_end_wait(tasks, wait, Py_None, error) : -1;
+    Py_XDECREF(error);
+    Py_DECREF(object);
+    return code == 0 ? Py_NewRef(Py_None) : NULL;
+}
+
+/* Conditions. */
+
+/* The subclass's `_refuse_condition` explains one that is no function, or whose result is always true. */
+int dlab_py_test_condition(dlab_py_tasks *tasks, PyObject *condition)
+{
+    const bool was_testing = tasks->is_testing;
+    tasks->is_testing = true;
+    PyObject *values[] = { NULL };
+    PyObject *result = PyCallable_Check(condition) ? dlab_py_vectorcall(condition, values + 1, 0, NULL)
+                                                   : Py_NewRef(condition);
+    if (result != NULL &&
+        (result == condition || PyCallable_Check(result) || dlab_py_is_coroutine(tasks->state, result)))
+        dlab_py_replace(&result,
+                        PyObject_CallMethod((PyObject *)tasks, "_refuse_condition", "OO", condition, result));
+    const int truth = result != NULL ? PyObject_IsTrue(result) : -1;
+    tasks->is_testing = was_testing;
+    Py_XDECREF(result);
+    return truth;
+}
+
+/* The arguments are a condition, and a timeout or None. */
+PyObject *dlab_py_tasks_until(PyObject *self, PyObject *const *args, Py_ssize_t count)
+{
+    dlab_py_tasks *tasks = (dlab_py_tasks *)self;
+    const int holds = dlab_py_require_count(count, 2) == 0 ? dlab_py_test_condition(tasks, args[0]) : -1;
+    if (holds != 0) return holds > 0 ? Py_NewRef(tasks->state->no_wait) : NULL;
+    dlab_py_wait *wait = dlab_py_allocate(tasks->state->wait);
+    if (wait == NULL) return NULL;
+    wait->condition = Py_NewRef(args[0]);
+    int code = 0;
+    if (args[1] != Py_None) {
+        PyObject *name = name_current(tasks);
+        PyObject *subject = name != NULL ? PyUnicode_FromFormat("until in %S", name) : NULL;
+        code = subject != NULL ? dlab_py_limit_wait(tasks, wait, subject, args[1]) : -1;
+        Py_XDECREF(subject);
+        Py_XDECREF(name);
+    }
+    if (code < 0 || PyList_Append(tasks->conditions, (PyObject *)wait) < 0) Py_CLEAR(wait);
+    return (PyObject *)wait;
+}
+
+static int forget_condition(dlab_py_tasks *tasks, dlab_py_wait *wait)
+{
+    Py_CLEAR(wait->condition);
+    for (Py_ssize_t k = 0; k < Py_SIZE(tasks->conditions); k++)
+        if (dlab_py_item(tasks->conditions, k) == (PyObject *)wait)
+            return PyList_SetSlice(tasks->conditions, k, k + 1, NULL);
+    return 0;
 }
 
 /* Requests. */
@@ -122,20 +234,6 @@ static PyObject *send_each(dlab_py_tasks *tasks, PyObject *dests, PyObject *body
     return ids;
 }
 
-/* The purpose of the timer names the type of the requests. It is kept for the next call of that type. */
-static int start_timeout(dlab_py_tasks *tasks, dlab_py_wait *wait, PyObject *timeout)
-{
-    PyObject *type = PyObject_Str(wait->type != NULL ? wait->type : Py_None);
-    if (type == NULL) return -1;
-    if (type != tasks->last_type || tasks->last_purpose == NULL)
-        dlab_py_replace(&tasks->last_purpose, PyUnicode_Concat(DLAB_PY_NAME(tasks->state, timeout_of), type));
-    dlab_py_replace(&tasks->last_type, type);
-    PyObject *purpose = Py_XNewRef(tasks->last_purpose);
-    const int code = purpose != NULL ? set_timer(tasks, wait, purpose, timeout) : -1;
-    Py_XDECREF(purpose);
-    return code;
-}
-
 /* The arguments are a new wait, a tuple of destinations, a dict that this changes, and a timeout or None. */
 PyObject *dlab_py_tasks_send_requests(PyObject *self, PyObject *const *args, Py_ssize_t count)
 {
@@ -150,7 +248,12 @@ PyObject *dlab_py_tasks_send_requests(PyObject *self, PyObject *const *args, Py_
     dlab_py_replace(&wait->dests, Py_NewRef(dests));
     dlab_py_replace(&wait->type, Py_XNewRef(PyDict_GetItemWithError(body, DLAB_PY_NAME(tasks->state, type))));
     dlab_py_replace(&wait->ids, send_each(tasks, dests, body));
-    if (wait->ids == NULL || (timeout != Py_None && start_timeout(tasks, wait, timeout) < 0)) return NULL;
+    if (wait->ids == NULL) return NULL;
+    double range[2];
+    if (timeout != Py_None &&
+        (draw_range(tasks, timeout, range) < 0 ||
+         start_timeout(tasks, wait, wait->type != NULL ? wait->type : Py_None, range) < 0))
+        return NULL;
     for (Py_ssize_t k = 0; k < Py_SIZE(wait->ids); k++)
         if (PyDict_SetItem(tasks->calls, dlab_py_item(wait->ids, k), args[0]) < 0) return NULL;
     Py_RETURN_NONE;
@@ -158,8 +261,7 @@ PyObject *dlab_py_tasks_send_requests(PyObject *self, PyObject *const *args, Py_
 
 /* The end of a wait. */
 
-/* Give up all that could still end the wait, and let its task go on with the value or the error. */
-static int end_wait(dlab_py_tasks *tasks, dlab_py_wait *wait, PyObject *value, PyObject *error)
+int dlab_py_end_wait(dlab_py_tasks *tasks, dlab_py_wait *wait, PyObject *value, PyObject *error)
 {
     if (wait->timer != NULL && (cancel_timer(tasks, wait->timer) < 0 || free_timer(tasks, wait) < 0))
         return -1;
@@ -168,8 +270,12 @@ static int end_wait(dlab_py_tasks *tasks, dlab_py_wait *wait, PyObject *value, P
         PyObject *id = dlab_py_item(wait->ids, k);
         if (PyDict_Contains(tasks->calls, id) == 1 && PyDict_DelItem(tasks->calls, id) < 0) return -1;
     }
+    if (wait->condition != NULL && forget_condition(tasks, wait) < 0) return -1;
+    if (wait->places != NULL && dlab_py_leave_queue(wait) < 0) return -1;
     dlab_py_replace(&wait->value, Py_NewRef(value));
-    return wait->runner != NULL ? dlab_py_wake(tasks, wait->runner, error) : 0;
+    const int code = wait->runner != NULL ? dlab_py_wake(tasks, wait->runner, error) : 0;
+    Py_CLEAR(wait->runner);
+    return code;
 }
 
 PyObject *dlab_py_tasks_end_wait(PyObject *self, PyObject *const *args, Py_ssize_t count)
@@ -177,7 +283,7 @@ PyObject *dlab_py_tasks_end_wait(PyObject *self, PyObject *const *args, Py_ssize
     dlab_py_tasks *tasks = (dlab_py_tasks *)self;
     if (dlab_py_require_count(count, 3) < 0) return NULL;
     dlab_py_wait *wait = dlab_py_instance_of(tasks->state->wait, args[0]);
-    return wait == NULL || end_wait(tasks, wait, args[1], args[2]) < 0 ? NULL : Py_NewRef(Py_None);
+    return wait == NULL || dlab_py_end_wait(tasks, wait, args[1], args[2]) < 0 ? NULL : Py_NewRef(Py_None);
 }
 
 /* The id of this node's call that a message answers, in time or not; borrowed. NULL if there is none. */
@@ -204,7 +310,7 @@ PyObject *dlab_py_tasks_deliver(PyObject *self, PyObject *message)
     dlab_py_tasks *tasks = (dlab_py_tasks *)self;
     dlab_py_state *state = tasks->state;
     PyObject *id = find_call_id(tasks, message);
-    if (id == NULL) return DLAB_PY_CALL(state, tasks->node, on_message, message);
+    if (id == NULL) return dlab_py_handle_message(state, tasks->node, message);
 
     PyObject *wait = Py_XNewRef(PyDict_GetItemWithError(tasks->calls, id));
     if (wait == NULL) return PyErr_Occurred() ? NULL : Py_NewRef(Py_None); /* it is late, or a copy */
@@ -212,26 +318,42 @@ PyObject *dlab_py_tasks_deliver(PyObject *self, PyObject *message)
     if (code == 0 && dlab_py_instance_of(state->wait, wait) == NULL) code = -1;
     if (code == 0 && ((dlab_py_wait *)wait)->gathers)
         code = dlab_py_discard(DLAB_PY_CALL(state, wait, receive, self, id, message));
-    else if (code == 0) code = end_wait(tasks, (dlab_py_wait *)wait, message, Py_None);
+    else if (code == 0) code = dlab_py_end_wait(tasks, (dlab_py_wait *)wait, message, Py_None);
     Py_DECREF(wait);
     return code == 0 ? Py_NewRef(Py_None) : NULL;
 }
 
 /* The type. A wait is its own iterator: it yields itself once, and then ends. */
 
-static PyObject *wait_next(PyObject *self)
+static PySendResult wait_send(PyObject *self, PyObject *Py_UNUSED(argument), PyObject **result)
 {
     dlab_py_wait *wait = (dlab_py_wait *)self;
-    if (wait->is_awaited) return NULL;
+    if (wait->is_awaited) {
+        *result = wait->value != NULL ? wait->value : Py_NewRef(Py_None);
+        wait->value = NULL;
+        return PYGEN_RETURN;
+    }
     wait->is_awaited = true;
-    return Py_NewRef(self);
+    *result = Py_NewRef(self);
+    return PYGEN_NEXT;
+}
+
+static PyObject *wait_next(PyObject *self)
+{
+    PyObject *result;
+    if (wait_send(self, Py_None, &result) != PYGEN_RETURN) return result;
+    if (result != Py_None) PyErr_SetObject(PyExc_StopIteration, result); /* no value is a tuple */
+    Py_DECREF(result);
+    return NULL;
 }
 
 static const PyMemberDef wait_members[] = {
     { "runner", T_OBJECT, offsetof(dlab_py_wait, runner), READONLY, NULL },
-    { "value", T_OBJECT, offsetof(dlab_py_wait, value), READONLY, NULL },
+    { "_value", T_OBJECT, offsetof(dlab_py_wait, value), READONLY, NULL },
     { "timer", T_OBJECT, offsetof(dlab_py_wait, timer), READONLY, NULL },
     { "_taken_timers", T_OBJECT, offsetof(dlab_py_wait, taken_timers), READONLY, NULL },
+    { "condition", T_OBJECT, offsetof(dlab_py_wait, condition), READONLY, NULL },
+    { "places", T_OBJECT, offsetof(dlab_py_wait, places), READONLY, NULL },
     { "gathers", T_BOOL, offsetof(dlab_py_wait, gathers), 0, NULL },
     { "dests", T_OBJECT, offsetof(dlab_py_wait, dests), READONLY, NULL },
     { "ids", T_OBJECT, offsetof(dlab_py_wait, ids), READONLY, NULL },
@@ -244,14 +366,17 @@ DLAB_PY_DEFINE_LIFETIME(wait)
 int dlab_py_wait_init(PyObject *module, dlab_py_state *state)
 {
     PyType_Slot slots[] = {
-        { Py_tp_doc, DLAB_PY_SLOT("What a task waits for. After `await`, its result is in `value`.") },
+        { Py_tp_doc, DLAB_PY_SLOT("What a task waits for.") },
         { Py_am_await, DLAB_PY_SLOT(PyObject_SelfIter) },
+        { Py_am_send, DLAB_PY_SLOT(wait_send) },
         { Py_tp_iter, DLAB_PY_SLOT(PyObject_SelfIter) },
         { Py_tp_iternext, DLAB_PY_SLOT(wait_next) },
         DLAB_PY_LIFETIME_SLOTS(wait),
         { 0, NULL },
     };
     state->wait =
-        Py_XNewRef(dlab_py_add_base_type(module, "distlab._core.WaitBase", sizeof(dlab_py_wait), slots));
-    return state->wait != NULL ? 0 : -1;
+        Py_XNewRef(dlab_py_add_base_type(module, "distlab._core.Wait", sizeof(dlab_py_wait), slots));
+    if (state->wait == NULL || (state->no_wait = dlab_py_allocate(state->wait)) == NULL) return -1;
+    ((dlab_py_wait *)state->no_wait)->is_awaited = true;
+    return 0;
 }

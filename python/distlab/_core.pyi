@@ -7,7 +7,7 @@ by position. Errors: ValueError (range, contradiction), TypeError (type), Unknow
 MemoryError, BudgetError, Cancelled, BrokenInvariantError; texts name value, range and nearest valid name.
 """
 
-from collections.abc import Callable, Coroutine, Generator, Sequence
+from collections.abc import Awaitable, Hashable, Callable, Coroutine, Generator, Sequence
 from typing import Any, Self, TypeAlias, final
 
 import numpy as np
@@ -220,6 +220,26 @@ class MessageBase:
     def __getitem__(self, name: str, /) -> Any: ...
 
 HANDLER_NAMES: dict[str, str]  # the name of the handler for each type of message that has been seen
+TIMES: dict[str, object]  # the seconds or the sampler for the text of a time
+
+@final
+class NodePool:
+    """What `self.pool` returns. `async with` holds one of its places."""
+
+    @property
+    def busy(self) -> int: ...
+    @property
+    def waiting(self) -> int: ...
+    def __aenter__(self) -> Awaitable[NodePool]: ...
+    def __aexit__(self, *exception: object) -> Awaitable[None]: ...
+    def __deepcopy__(self, memo: object, /) -> NodePool: ...
+
+@final
+class Places:
+    """The places that a pool has for one key."""
+
+    name: str
+    key: Hashable
 
 @disjoint_base
 class NodeBase:
@@ -227,6 +247,16 @@ class NodeBase:
 
     _dl_stage: Any
     _dl_has_sizes: bool
+    @property
+    def now(self) -> float:
+        """The monotonic clock of this node in s. It drifts but never jumps."""
+    @property
+    def wall(self) -> float:
+        """The wall clock of this node in s. It can be off and can jump."""
+    def pool(
+        self, name: str, size: int = 1, key: Hashable = None, timeout: TimeOrRange | None = None
+    ) -> NodePool:
+        """Hold one of ``size`` places, as in ``async with self.pool("connections", 10):``."""
     def on_message(self, message: Any) -> Any:
         """Called for each message. By default, it calls ``on_TYPE(message)``; - in a type becomes _."""
     def send(self, dest: str, type: str, /, **fields: Any) -> None:
@@ -253,28 +283,40 @@ class StageBase:
     def step(self, event: int, k: int, data: Any, src: int, /) -> None: ...
 
 @disjoint_base
-class WaitBase:
-    """What a task waits for. After `await`, its result is in `value`."""
+class Wait:
+    """What a task waits for."""
 
-    runner: Any
-    value: Any
+    runner: Runner | None
+    condition: Callable[[], object] | None
+    places: Places | None
     timer: str | None
     dests: tuple[str, ...]
     ids: tuple[int, ...]
     type: str
     gathers: bool
-    def __await__(self) -> Generator[Self]: ...
+    def __await__(self) -> Generator[Self, None, Any]: ...
     def __iter__(self) -> Self: ...
     def __next__(self) -> Self: ...
 
-@disjoint_base
-class RunnerBase:
+@final
+class Runner:
     """A coroutine and its progress."""
 
     coroutine: Coroutine[Any, Any, Any]
     waits_for: Any
     pending_error: BaseException | None
+    granted: Places | None
+    name: str
+    creator: Runner | None
+    awaiters: list[Runner] | None
+    failed_children: dict[Runner, BaseException] | None
+    value: Any
+    error: BaseException | None
+    failed_at: float
     must_cancel: bool
+    is_cancel_requested: bool
+    is_done: bool
+    is_held: bool
 
 @disjoint_base
 class TasksBase:
@@ -285,6 +327,11 @@ class TasksBase:
     calls: dict[int, Any]
     timers: dict[str, Any]
     timer_pools: dict[str, tuple[bytearray, list[str]]]
+    runners: dict[Runner, None]
+    conditions: list[Wait]
+    pools: dict[str, dict[Hashable, Places]]
+    has_ended: bool
+    is_enclosed: bool
     ready: list[Any]
     current: Any
     mistake: BaseException | None
@@ -292,16 +339,18 @@ class TasksBase:
     next_id: int
     id_step: int
     def step(self, handle: Callable[..., object], /, *arguments: object) -> None: ...
-    def advance(self, runner: RunnerBase, /) -> None: ...
-    def wake(self, runner: RunnerBase, error: BaseException | None, /) -> None: ...
-    def set_timer(self, wait: WaitBase, purpose: str, time: object, /) -> None: ...
-    def free_timer(self, wait: WaitBase, /) -> None: ...
+    def advance(self, runner: Runner, /) -> None: ...
+    def wake(self, runner: Runner, error: BaseException | None, /) -> None: ...
+    def add(self, coroutine: Coroutine[Any, Any, Any], creator: Runner | None, /) -> Runner: ...
+    def sleep(self, time: object, /) -> Wait: ...
+    def until(self, condition: Callable[[], object], timeout: object, /) -> Wait: ...
+    def fire(self, name: str, /) -> object: ...
     def send_requests(
-        self, wait: WaitBase, dests: tuple[str, ...], body: dict[str, Any], timeout: object, /
+        self, wait: Wait, dests: tuple[str, ...], body: dict[str, Any], timeout: object, /
     ) -> None: ...
     def is_reply(self, message: Any, /) -> bool: ...
     def deliver(self, message: Any, /) -> object: ...
-    def end_wait(self, wait: WaitBase, value: object, error: BaseException | None, /) -> None: ...
+    def end_wait(self, wait: Wait, value: object, error: BaseException | None, /) -> None: ...
 
 @final
 class Host:

@@ -8,11 +8,17 @@ import re
 # integer. Node k of n uses FIRST_CALL_ID + k + i * n, so a forwarded request is not taken for an own call.
 FIRST_CALL_ID = 1_500_000_000
 CALL_IDS = range(FIRST_CALL_ID, 2_000_000_000)
-_TIMER = re.compile(r"(sleep in|timeout of) (\S+)(?: #\d+)?")
+_TIMER = re.compile(r"(sleep in|timeout of pool|timeout of until in|timeout of) (\S+)(?: #\d+)?")
 _TIMER_WORDS = {
     ("sleep in", "set"): "sleeps in {}",
     ("sleep in", "fire"): "ends its sleep in {}",
     ("sleep in", "cancel"): "cancels its sleep in {}",
+    ("timeout of pool", "set"): "waits for the pool {}",
+    ("timeout of pool", "fire"): "times out on the pool {}",
+    ("timeout of pool", "cancel"): "stops waiting for the pool {}",
+    ("timeout of until in", "set"): "waits for a condition in {}",
+    ("timeout of until in", "fire"): "times out on a condition in {}",
+    ("timeout of until in", "cancel"): "stops waiting for a condition in {}",
     ("timeout of", "set"): "waits for replies to {}",
     ("timeout of", "fire"): "times out on {}",
     ("timeout of", "cancel"): "stops waiting for replies to {}",

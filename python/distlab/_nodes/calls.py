@@ -10,8 +10,9 @@ from string import ascii_lowercase
 from typing import TYPE_CHECKING, Any
 
 from distlab._base.checks import plural, short
+from distlab._core import Wait
 from distlab._nodes.message import Message
-from distlab._nodes.tasks import Tasks, Wait, make_timeout
+from distlab._nodes.tasks import Tasks, make_timeout
 
 if TYPE_CHECKING:
     from distlab._nodes.times import TimeOrRange
@@ -20,16 +21,7 @@ if TYPE_CHECKING:
     Need = int | Quorums | Sequence[Sequence[str]] | Callable[[list[Message]], object] | None
 
 
-class Call(Wait):
-    """The wait for the reply to one request. `Tasks.send_requests` begins it."""
-
-    __slots__ = ()
-
-    def expire(self, tasks: Tasks) -> None:
-        tasks.end_wait(self, None, make_timeout(f"{self.dests[0]} did not reply to {self.type} in time"))
-
-
-class Gathering(Call):
+class Gathering(Wait):
     """The wait for enough replies to the same request."""
 
     __slots__ = ("answered", "is_enough", "replies")
@@ -52,13 +44,14 @@ class Gathering(Call):
         if is_enough:
             tasks.end_wait(self, self.replies, None)
         elif self.timer is None and len(self.replies) == len(self.dests):
-            self.expire(tasks)  # it would wait for ever
+            tasks.end_wait(self, None, self.make_error())  # it would wait for ever
 
-    def expire(self, tasks: Tasks) -> None:
+    def make_error(self) -> TimeoutError:
+        """Return the error for too few replies."""
         counts = f"{len(self.replies)} of {plural(len(self.dests), 'node')}"
         error: Any = make_timeout(f"{counts} replied to {self.type}, which is not enough")
         error.replies = self.replies
-        tasks.end_wait(self, None, error)
+        return error
 
 
 def make_body(type_or_body: str | Mapping[str, Any], fields: dict[str, Any]) -> dict[str, Any]:

@@ -26,11 +26,9 @@ class _EnclosedTasks(Tasks):
 
     is_in_step = False
 
-    def deliver(self, message: Message) -> object:
-        return self.node.on_message(message)
-
-    def fire(self, name: str) -> object:
-        return self.node.on_timer(name)
+    def __init__(self, node: Node) -> None:
+        super().__init__(node)
+        self.is_enclosed = True
 
 
 def _enclosed_tasks_of(node: Node) -> _EnclosedTasks:

@@ -15,9 +15,9 @@ if TYPE_CHECKING:
 
 _TASKS = "start each coroutine with self.create_task and await the tasks, or ask nodes with self.gather"
 _TIMEOUT = "give timeout= to self.call or self.gather, or cancel a task after self.sleep"
-_SIGNAL = "await a task, or self.call(self.id, ...) and reply to that message when the time has come"
-_QUEUE = "keep the waiting messages or jobs in a deque, and serve it with one task for each free slot"
-_LOCK = f"nothing else runs between two waits; to take turns across a wait, {_QUEUE}"
+_SIGNAL = "set an attribute, and use await self.until(lambda: ...)"
+_QUEUE = "keep the jobs in a deque, and use await self.until(lambda: self.jobs)"
+_LOCK = "use async with self.pool(name, size)"
 _REPLACEMENTS = {
     "sleep": "use await self.sleep(time)",
     "create_task": "use self.create_task(coroutine)",

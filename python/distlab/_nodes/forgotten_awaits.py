@@ -20,7 +20,7 @@ ADVICE = (
     "{}(...) was called without await, so it did nothing; write await before it in an async def, or start it "
     "with self.create_task(...)"
 )
-_WAITS = (Node.sleep.__code__, Node.call.__code__, Node.gather.__code__)
+_WAITS = (Node.sleep.__code__, Node.call.__code__, Node.gather.__code__, Node.until.__code__)
 
 
 class ForgottenAwaitError(TypeError):
@@ -91,6 +91,8 @@ def explain_use(error: BaseException) -> str:
     text = str(error) if isinstance(error, (TypeError, AttributeError)) else ""
     if "'coroutine'" in text or "type coroutine" in text:
         return "An await is missing: without it, sleep, call, gather and any async def give a coroutine."
+    if "_core.NodePool" in text:
+        return "Enter a pool with async with, in an async def."
     if "'await' expression" in text or "can't be awaited" in text:
         return "Only sleep, call, gather, a task and your own async def take await; send and reply do not."
     return ""

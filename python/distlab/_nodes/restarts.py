@@ -12,9 +12,10 @@ from types import CoroutineType
 from typing import TYPE_CHECKING, Any
 
 from distlab._nodes.early_reads import EarlyReads
-from distlab._nodes.tasks import Runner, Task, Tasks, start_handler, tasks_of
+from distlab._nodes.tasks import Task, Tasks, start_handler, tasks_of
 
 if TYPE_CHECKING:
+    from distlab._core import Runner
     from distlab._nodes.node import Node
 
 ACTIONS = frozenset(["send", "agree", "record"])  # through these, a value leaves the node

@@ -103,6 +103,8 @@ def _close_all(tasks: Tasks) -> None:
     if stubborn:
         _drop_quietly(stubborn)
     tasks.ready.clear()
+    tasks.conditions.clear()
+    tasks.pools.clear()
     tasks.calls.clear()
     tasks.timers.clear()
     if tasks.runners:

@@ -1,4 +1,4 @@
-"""The tasks of a node: coroutines that run within its steps, and wait for a timer, replies or each other.
+"""The tasks of a node: coroutines that run within its steps, and wait for time, replies, a state or each other.
 
 There is no event loop. A task yields what it waits for, and the step that ends this wait resumes the task.
 The base classes in C (csrc/binding/node_tasks.h) do what every wait needs, and call methods here
@@ -10,15 +10,17 @@ from __future__ import annotations
 import sys
 from collections.abc import Coroutine, Generator
 from types import CoroutineType
-from typing import TYPE_CHECKING, Any, Generic, TypeVar
+from typing import TYPE_CHECKING, Any, Generic, NoReturn, TypeVar
 
 from distlab import _core
 from distlab._base import tracebacks
-from distlab._base.checks import short, warn
+from distlab._base.checks import integer, short, warn
 from distlab._base.notices import about_own_code
 from distlab._base.wait_words import FIRST_CALL_ID
+from distlab._core import Runner
 from distlab._nodes import foreign_waits
 from distlab._nodes.times import TimeOrRange, draw_range
+from distlab._nodes.waiting_tasks import describe_wait
 
 if TYPE_CHECKING:
     from distlab._nodes.node import Node
@@ -28,7 +30,7 @@ Failure = tuple[str, float, BaseException]  # the name of a task, the time at wh
 
 
 def make_timeout(text: str) -> TimeoutError:
-    """Return the error of a call that got too few replies in time, marked to tell it from the user's own."""
+    """Return the error of a wait that has timed out, marked to tell it from the user's own."""
     error = TimeoutError(text)
     vars(error)["_dl_is_of_call"] = True
     return error
@@ -38,47 +40,10 @@ def _is_timeout_of_call(error: BaseException) -> bool:
     return "_dl_is_of_call" in vars(error)
 
 
-class Wait(_core.WaitBase):
-    """What a task waits for. This class waits only for its timer, and so is a sleep."""
-
-    __slots__ = ()
-
-    def expire(self, tasks: Tasks) -> None:
-        """Called when the timer fires."""
-        tasks.end_wait(self, None, None)
-
-
-class Runner(_core.RunnerBase):
-    """A coroutine and its progress. It is apart from `Task`, to tell whether the user still holds that."""
-
-    __slots__ = (
-        "awaiters",
-        "creator",
-        "error",
-        "failed_at",
-        "failed_children",
-        "is_cancel_requested",
-        "is_done",
-        "is_held",
-        "name",
-        "value",
-    )
-    failed_at: float  # on the node's clock; set only for a failure that `Tasks.find_failure` can return
-
-    def __init__(self, coroutine: Coroutine[Any, Any, Any], creator: Runner | None) -> None:
-        self.coroutine = coroutine
-        self.name: str = getattr(coroutine, "__name__", "a task")
-        self.creator = creator
-        self.awaiters: list[Runner] = []
-        self.failed_children: dict[Runner, BaseException] = {}  # whose exceptions this task may still collect
-        self.is_done = self.is_held = self.is_cancel_requested = False
-        self.value: Any = None
-        self.error: BaseException | None = None
-
-    def collect_error(self) -> None:
-        """Note that the user's code has seen or dismissed the exception of this task."""
-        if self.creator is not None:
-            self.creator.failed_children.pop(self, None)
+def _collect_error(runner: Runner) -> None:
+    """Note that the user's code has seen or dismissed the exception of this task."""
+    if runner.creator is not None and runner.creator.failed_children:
+        runner.creator.failed_children.pop(runner, None)
 
 
 class Task(Generic[Result]):
@@ -94,7 +59,7 @@ class Task(Generic[Result]):
     def __del__(self) -> None:
         runner = self._runner
         runner.is_held = False
-        if runner.creator is not None and runner in runner.creator.failed_children:
+        if runner.creator is not None and runner in (runner.creator.failed_children or ()):
             self._tasks.fail_for_child(runner, runner.creator.failed_children[runner])
 
     def __await__(self) -> Generator[Runner, Any, Result]:
@@ -116,7 +81,7 @@ class Task(Generic[Result]):
         if not runner.is_done:
             raise RuntimeError(f"the task {runner.name} has no result yet; await it, or ask done() first")
         if runner.error is not None:
-            runner.collect_error()
+            _collect_error(runner)
             raise runner.error
         return runner.value
 
@@ -150,8 +115,6 @@ class Tasks(_core.TasksBase):
         self.id_step = len(stage.servers)
         self.first_id = FIRST_CALL_ID + stage.numbers[node._dl_id]
         self.next_id = stage.next_call_ids.get(node._dl_id, self.first_id)
-        self.runners: dict[Runner, None] = {}  # all unfinished tasks, oldest first
-        self.has_ended = False
         self.has_cancelled = False  # if so, a coroutine may be dropped through nobody's fault
         stage.expect_tasks()
 
@@ -162,21 +125,20 @@ class Tasks(_core.TasksBase):
         if self.mistake is None:
             self.mistake = error
 
-    def fire(self, name: str) -> object:
-        """End the wait that has this timer, or handle a timer of the user."""
-        if name not in self.timers:
-            return self.node.on_timer(name)
-        wait = self.timers[name]
-        if wait is not None:
-            self.free_timer(wait)
-            wait.expire(self)
-        return None
+    def _expire(self, wait: _core.Wait) -> TimeoutError:
+        """Return the error of a wait that has timed out."""
+        if wait.gathers:
+            gathering: Any = wait
+            return gathering.make_error()
+        if wait.dests is not None:
+            return make_timeout(f"{wait.dests[0]} did not reply to {wait.type} in time")
+        return make_timeout(f"the task has waited too long for {describe_wait(wait)}")
 
     # What a node asks for
 
     def start(self, coroutine: Coroutine[Any, Any, Any]) -> Task[Any]:
         """Run a handler's coroutine up to its first wait, and return its task."""
-        runner = self._add(coroutine, None)
+        runner = self.add(coroutine, None)
         task: Task[Any] = Task(self, runner)
         self.advance(runner)
         return task
@@ -186,15 +148,25 @@ class Tasks(_core.TasksBase):
         if not isinstance(coroutine, Coroutine):
             hint = "; call it, as in create_task(self.gossip())" if callable(coroutine) else ""
             raise TypeError(f"create_task needs the call of an async def, not {short(coroutine)}{hint}")
-        runner = self._add(coroutine, self.current)
+        runner = self.add(coroutine, self.current)
         self.ready.append(runner)
         return Task(self, runner)
 
-    def sleep(self, time: TimeOrRange) -> Wait:
-        """Return a wait that ends after this time."""
-        wait = Wait()
-        self.set_timer(wait, f"sleep in {self.current.name if self.current else 'a task'}", time)
-        return wait
+    def _check_pool(self, name: object, size: object) -> int:
+        """Return the size of a pool, or refuse it or the name."""
+        if type(name) is not str:
+            raise TypeError(f'the name of a pool must be text, not {short(name)}: pool("rows", key=7)')
+        is_whole = isinstance(size, float) and size.is_integer()
+        return integer("the size of a pool", int(size) if is_whole else size, 1, sys.maxsize)
+
+    def _refuse_condition(self, condition: object, result: object) -> NoReturn:
+        """Refuse a condition that is no function, or whose result is a function or a coroutine."""
+        if isinstance(result, Coroutine):
+            result.close()
+            raise TypeError("the condition of until cannot wait; give a plain function")
+        if callable(condition):
+            raise TypeError(f"the condition of until returns {short(result)}, which is always true; call it")
+        raise TypeError(f"until takes a function, as in until(lambda: self.is_ready), not {short(condition)}")
 
     def _add_timer(self, purpose: str) -> None:
         """Add a free timer for this purpose, which begins its name."""
@@ -207,7 +179,7 @@ class Tasks(_core.TasksBase):
 
     def cancel(self, runner: Runner) -> bool:
         """Have CancelledError raised in a task. As in asyncio, a task that awaits another cancels that."""
-        runner.collect_error()
+        _collect_error(runner)
         if runner.is_done or self.has_ended:
             return False
         self.has_cancelled = True
@@ -218,7 +190,7 @@ class Tasks(_core.TasksBase):
         for cancelled in visited:
             cancelled.is_cancel_requested = True
         runner.must_cancel = True
-        if isinstance(runner.waits_for, Wait):
+        if isinstance(runner.waits_for, _core.Wait):
             self.end_wait(runner.waits_for, None, None)
         elif runner.waits_for is not None:  # tasks that await each other
             runner.waits_for.awaiters.remove(runner)
@@ -227,24 +199,18 @@ class Tasks(_core.TasksBase):
 
     # Running a task
 
-    def _add(self, coroutine: Coroutine[Any, Any, Any], creator: Runner | None) -> Runner:
-        runner = Runner(coroutine, creator)
-        self.runners[runner] = None
-        return runner
-
     def _make_cancellation(self) -> BaseException:
         import asyncio  # takes 20 ms, which most runs need not spend
 
         return asyncio.CancelledError()
 
-    def _catch(self, runner: Runner, raised: BaseException) -> None:
-        """Called when resuming a task has raised an exception."""
+    def _catch(self, raised: BaseException) -> tuple[object, BaseException | None]:
+        """Called when resuming a task has raised an exception. Return the task's value and its error."""
         if isinstance(raised, StopIteration):
-            self._finish(runner, raised.value, None)
-        elif isinstance(raised, Exception) or _is_cancellation(raised):
-            self._finish(runner, None, raised)
-        else:
-            raise raised
+            return raised.value, None
+        if isinstance(raised, Exception) or _is_cancellation(raised):
+            return None, raised
+        raise raised
 
     def _suspend(self, runner: Runner, awaited: object) -> None:
         """Called when a task has yielded something else than a `Wait`."""
@@ -252,6 +218,7 @@ class Tasks(_core.TasksBase):
             self.wake(runner, RuntimeError("a task cannot await itself"))
             return
         if isinstance(awaited, Runner) and awaited in self.runners:
+            awaited.awaiters = awaited.awaiters or []
             awaited.awaiters.append(runner)
         else:
             self.mistake = runner.pending_error = foreign_waits.make_error()
@@ -262,23 +229,18 @@ class Tasks(_core.TasksBase):
             runner.must_cancel = False  # the awaited task gets the cancellation, and may catch it
             self.cancel(runner)
 
-    def _finish(self, runner: Runner, value: object, error: BaseException | None) -> None:
-        """Record how a task has ended. An exception that nobody can collect ends the run."""
+    def _finish(self, runner: Runner, error: BaseException | None) -> None:
+        """Record the errors of a finished task. An exception that nobody can collect ends the run."""
         if runner.must_cancel and error is None:  # it has cancelled itself, and has not waited since
-            value, error = None, self._make_cancellation()
-        del self.runners[runner]
-        runner.is_done = True
-        runner.value = value
+            runner.value, error = None, self._make_cancellation()
         runner.error = error
-        for awaiter in runner.awaiters:
-            self.wake(awaiter, None)
         if error is not None and not runner.awaiters and not runner.is_cancel_requested:
             self._warn_of_stray_cancellation(runner, error)
         if error is not None and not runner.awaiters and not _is_cancellation(error):
             self._keep_for_creator(runner, error)
         else:
-            runner.creator = None  # or a chain of tasks that each start the next would never be freed
-        for child, child_error in runner.failed_children.items():
+            runner.creator = None
+        for child, child_error in (runner.failed_children or {}).items():
             self.fail_for_child(child, child_error)
 
     def _keep_for_creator(self, runner: Runner, error: BaseException) -> None:
@@ -286,6 +248,7 @@ class Tasks(_core.TasksBase):
         if runner.creator is None or runner.creator.is_done or not runner.is_held:
             self.fail(error)
             return
+        runner.creator.failed_children = runner.creator.failed_children or {}
         runner.creator.failed_children[runner] = error
         if not _is_timeout_of_call(error):
             runner.failed_at = self.node._dl_stage.now
@@ -303,7 +266,7 @@ class Tasks(_core.TasksBase):
         to be awaited has come, and a crash can fall in between.
         """
         for runner in self.runners:
-            for child, error in runner.failed_children.items():
+            for child, error in (runner.failed_children or {}).items():
                 if not _is_timeout_of_call(error):
                     return child.name, child.failed_at, error
         return None

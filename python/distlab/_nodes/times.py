@@ -10,6 +10,7 @@ from distlab._inputs.distribution import Distribution, distribution
 from distlab._nodes.node_random import Random, SearchedRandom
 
 TIME_MAX = 1e7  # s
+TEXTS_MAX = 256  # whose meaning is kept
 
 Time = float | str | Distribution
 TimeOrRange = Time | tuple[float | str, float | str]
@@ -41,12 +42,12 @@ def draw_seconds(time: object, random: Random, what: str) -> float:
     As for the parameter `delay`, a distribution must not reach below 0, and its mean must be within the
     limit. A single draw above the limit counts as the limit. `what` names the time in errors.
     """
-    if isinstance(time, str):
-        time = _parse(time)
-    if isinstance(time, Distribution):
-        seconds = _draw(time, random, what)
-        return min(TIME_MAX, seconds)
-    return _check_seconds(time, what)
+    parsed = _parse(time) if isinstance(time, str) else time
+    if not isinstance(parsed, Distribution):
+        return _check_seconds(parsed, what)
+    seconds = _draw(parsed, random, what)
+    _keep_meaning(time, parsed._prepare_times(what, TIME_MAX))
+    return min(TIME_MAX, seconds)
 
 
 def _draw(times: Distribution, random: Random, what: str) -> float:
@@ -59,9 +60,22 @@ def _draw(times: Distribution, random: Random, what: str) -> float:
     return times.mean  # no node reads its clock, so all values would lead to the same states
 
 
-@lru_cache(maxsize=256)
+@lru_cache(maxsize=TEXTS_MAX)
 def _parse(text: str) -> float | Distribution:
-    return distribution(text, "s") if "(" in text else _core.quantity(text, "s")
+    if "(" in text:
+        return distribution(text, "s")
+    seconds = _core.quantity(text, "s")
+    _keep_meaning(text, seconds)
+    return seconds
+
+
+def _keep_meaning(time: object, meaning: object) -> None:
+    """If a time is text, let csrc/binding/node_times.c use its seconds or its sampler from now on."""
+    if type(time) is str:
+        if len(_core.TIMES) >= TEXTS_MAX:
+            _core.TIMES.clear()
+            _parse.cache_clear()
+        _core.TIMES[time] = meaning
 
 
 def _check_seconds(time: object, what: str) -> float:

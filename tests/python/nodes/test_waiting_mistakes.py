@@ -142,9 +142,9 @@ FOREIGN_WAITS = [
     (lambda self: asyncio.gather(self.helper(), self.helper()), "asyncio.gather: start each"),
     (lambda self: asyncio.wait_for(self.helper(), 1), "asyncio.wait_for: give timeout="),
     (lambda self: asyncio.create_task(self.helper()), "asyncio.create_task: use self.create_task"),
-    (lambda self: asyncio.Event().wait(), "asyncio.Event: await a task"),
-    (lambda self: asyncio.Queue().get(), "asyncio.Queue: keep the waiting"),
-    (lambda self: wait_for_lock(asyncio.Lock()), "asyncio.Lock or Semaphore: nothing else runs"),
+    (lambda self: asyncio.Event().wait(), "asyncio.Event: set an attribute"),
+    (lambda self: asyncio.Queue().get(), "asyncio.Queue: keep the jobs"),
+    (lambda self: wait_for_lock(asyncio.Lock()), "asyncio.Lock or Semaphore: use async with self.pool"),
 ]
 
 

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "engine/protocol/hosted/hosted_internal.h"
+#include "engine/protocol/hosted/hosted_pools.h"
 
 static const char *const coins[] = {
 #define X(code, words) words,
@@ -23,6 +24,7 @@ static void discard_last_run(dlab_hosted *hosted)
     dlab_json_release(&hosted->results);
     dlab_pieces_clear(&hosted->pieces);
     dlab_hosted_forget_statements(hosted);
+    dlab_hosted_forget_pools(hosted);
     dlab_buffer_free(&hosted->names, &hosted->memory);
     dlab_rows_free(&hosted->setup, &hosted->memory);
     for (int k = 0; k < DLAB_PIECE_LISTS; k++) dlab_rows_free(&hosted->lists[k], &hosted->memory);

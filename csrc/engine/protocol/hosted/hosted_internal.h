@@ -15,7 +15,7 @@
 #include "engine/protocol/open_load.h"
 #include "engine/swarm/majority.h"
 
-enum { TABLE_TRACE, TABLE_HISTORY, TABLE_SERIES, TABLE_RESULTS };
+enum { TABLE_TRACE, TABLE_HISTORY, TABLE_SERIES, TABLE_RESULTS, TABLE_POOLS };
 enum { ROLE_SERVER, ROLE_CLIENT, ROLE_SERVICE };
 enum { TIMER_NAMED, TIMER_THINK, TIMER_WAIT, TIMER_COUNT };
 enum {
@@ -184,6 +184,21 @@ typedef struct hosted_agreement {
     char why[640];                           /* the first disagreement in a sentence, or "" */
 } hosted_agreement;
 
+/* The use of a pool by one server, or the sum over all servers. */
+typedef struct hosted_pool_meter {
+    const dlab_piece *name; /* its owner is 1 + the server, or 0 for the sum */
+    size_t sum;             /* the row of the sum */
+    int64_t busy, changed_at_ns, served, timeouts;
+    double places, most_places; /* of all keys: in this incarnation; in any */
+    double busy_ns, waited_ns;
+} hosted_pool_meter;
+
+typedef struct hosted_pools {
+    dlab_pieces names; /* the `remark` of each is 1 + its row */
+    DLAB_TYPED_ROWS(hosted_pool_meter) meters;
+    int64_t until_ns; /* the end of the measured time */
+} hosted_pools;
+
 struct dlab_hosted {
     dlab_model model; /* must come first: a run casts its model to this struct */
     dlab_hosted_host host;
@@ -213,6 +228,7 @@ struct dlab_hosted {
     dlab_json_out text, results;
     dlab_workload_run_verdict verdict;
     hosted_agreement agreement;
+    hosted_pools pools;
     dlab_hosted_outcome outcome;
     char promise_why[640]; /* for the outcome, if a promise is broken */
 };

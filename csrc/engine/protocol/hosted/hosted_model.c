@@ -1,6 +1,7 @@
 /* See hosted.h. The descriptor: parameters, metrics and tables of a simulation of hosted nodes. */
 #include "engine/protocol/client_load.h"
 #include "engine/protocol/hosted/hosted_internal.h"
+#include "engine/protocol/hosted/hosted_pools.h"
 
 #include "engine/protocol/trial_rules.h"
 #include "engine/sim/network_links.h"
@@ -163,6 +164,7 @@ static const dlab_table tables[] = {
                        .row_size = sizeof(series_row),
                        .series = true },
     [TABLE_RESULTS] = DLAB_ROWS(results, "The workload's own figures."),
+    [TABLE_POOLS] = DLAB_HOSTED_POOL_TABLE,
     { .name = NULL },
 };
 

@@ -1,6 +1,7 @@
 /* See hosted.h. Runs a simulation: the trial, the host's invariants, the metrics, and the garbage collection
  * of pieces. */
 #include "engine/protocol/hosted/hosted_internal.h"
+#include "engine/protocol/hosted/hosted_pools.h"
 #include "engine/protocol/trial_following.h"
 
 #include "engine/protocol/hosted/store_internal.h"
@@ -165,6 +166,7 @@ static int note_running(dlab_hosted *hosted, const bool *running, uint32_t first
         if (running[i] && run->restarted_at_ns[i] == INT64_MAX)
             run->restarted_at_ns[i] = run->trial.world.nodes[i].down_since + run->trial.world.nodes[i].down;
         run->stepped = true;
+        if (!running[i]) dlab_hosted_reset_pools(hosted, i);
         if (!running[i] && host->crash != NULL &&
             dlab_hosted_propagate(hosted, host->crash(host->arg, hosted, i)))
             return hosted->err.code;
@@ -391,6 +393,7 @@ static int finish(dlab_hosted *hosted, dlab_world *world)
     if (write_series(hosted, now) ||
         (dlab_wants(world->ctx, TABLE_SERIES) && now > hosted->run->window_start &&
          end_window(hosted, now)) ||
+        dlab_hosted_emit_pools(hosted, TABLE_POOLS) ||
         dlab_hosted_conclude(hosted, world->broken, hosted->p.trial.check_history))
         return hosted->err.code;
     const int64_t workload_violations = hosted->verdict.valid            ? 0

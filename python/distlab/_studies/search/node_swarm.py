@@ -91,6 +91,7 @@ class ClusterSwarm(SwarmSearch):
         self.nodes = replay.run.nodes
         if self.broken == "progress":
             self.why = "Clients asked, but no operation was served after all faults had ended."
+            self.why = f"{self.why} {replay.run._waiting}".rstrip()
         elif self.broken:
             self.why = str(replay.error or replay.run.why)
         do_faults_end = replay.outcome["settles"] and self.broken != "majority_progress"
