@@ -1,6 +1,7 @@
 """Tasks that wait for a place in a pool, or for a condition. Sleeps are constant, so times are exact."""
 
 import asyncio
+import math
 
 import pytest
 
@@ -210,15 +211,19 @@ def test_a_class_keeps_its_own_pool_and_until():
 
 
 class Api(dl.Node):
+    RESULTS = {"in_time": (0, 0)}
+
     async def on_start(self):
         self.is_warm = False
         await self.sleep("200ms")
         self.is_warm = True
 
     async def on_read(self, message):
+        arrived = self.now
         await self.until(lambda: self.is_warm)
         async with self.pool("servers", self.params.servers):
             await self.sleep("exponential(10ms)")
+        self.record("in_time", self.now - arrived < 0.05)
         self.reply(message, "read_ok", value=None)
 
 
@@ -228,3 +233,9 @@ def test_a_pool_on_the_test_bed_is_an_mm2_queue():
     run = dl.run("lab.testbed", model=dl.setup(Api, servers=2), nodes=1, **load)
     latency = 0.01 / (1 - 0.6**2)
     assert run.latency_mean == pytest.approx(latency, rel=0.04)
+    # Erlang's C is 0.45, and a request that waits does so at the rate 200 - 120 per second.
+    late = math.exp(-5) + 0.45 * 100 / (100 - 80) * (math.exp(-4) - math.exp(-5))
+    assert run.in_time == pytest.approx(1 - late, abs=0.005)
+    (pool,) = run.table("model.pools")
+    assert pool["utilisation"] == pytest.approx(0.6, rel=0.02)
+    assert pool["wait"] == pytest.approx(latency - 0.01, rel=0.08)

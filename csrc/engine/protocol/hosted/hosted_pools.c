@@ -15,11 +15,34 @@ const dlab_field dlab_hosted_pool_columns[] = {
     DLAB_END,
 };
 
-/* The measured time begins then. A host such as the test bed says so only once it has begun. */
-static int64_t measured_from(const dlab_hosted *hosted)
+static void open_window(dlab_hosted *hosted)
 {
-    const hosted_run *run = hosted->run;
-    return run->ctx->port != NULL ? run->trial.watch.from : dlab_ns(hosted->p.trial.warmup);
+    const dlab_port *port = hosted->run->ctx->port;
+    hosted_pools *pools = &hosted->pools;
+    if (port == NULL) {
+        pools->from_ns = dlab_ns(hosted->p.trial.warmup);
+        pools->until_ns = dlab_ns(hosted->run->duration);
+    } else if (port->demand.terms != NULL) {
+        pools->from_ns = port->from;
+        pools->until_ns = port->until;
+    } else {
+        pools->from_ns = 0;
+        pools->until_ns = INT64_MAX;
+    }
+}
+
+/* The start of the measured time. A graph says so only once it has begun, and the meters then start again. */
+static int64_t measured_from(dlab_hosted *hosted)
+{
+    hosted_pools *pools = &hosted->pools;
+    if (pools->until_ns != INT64_MAX || pools->from_ns == hosted->run->trial.watch.from)
+        return pools->from_ns;
+    for (hosted_pool_meter *meter = pools->meters.rows; meter < pools->meters.rows + pools->meters.count;
+         meter++) {
+        meter->busy_ns = meter->waited_ns = 0;
+        meter->served = meter->timeouts = 0;
+    }
+    return pools->from_ns = hosted->run->trial.watch.from;
 }
 
 /* The earlier of now and the end of the measured time. */
@@ -29,7 +52,7 @@ static int64_t measured_until(const dlab_hosted *hosted, int64_t now)
 }
 
 /* Add the time since the meter's last change. */
-static void update_meter(const dlab_hosted *hosted, hosted_pool_meter *meter, int64_t now)
+static void update_meter(dlab_hosted *hosted, hosted_pool_meter *meter, int64_t now)
 {
     const int64_t from = measured_from(hosted);
     const int64_t span =
@@ -54,7 +77,7 @@ int64_t dlab_hosted_add_places(dlab_hosted *hosted, const char *name, size_t len
 {
     if (!dlab_wants(hosted->run->ctx, TABLE_POOLS)) return 0;
     hosted->pools.names.memory = &hosted->memory;
-    if (hosted->pools.meters.count == 0) hosted->pools.until_ns = dlab_ns(hosted->p.trial.duration);
+    if (hosted->pools.meters.count == 0) open_window(hosted);
     const int64_t sum = find_meter(hosted, 0, name, length);
     const int64_t number = sum > 0 ? find_meter(hosted, hosted->step.node + 1, name, length) : -1;
     if (number < 0) return -1;
@@ -92,12 +115,15 @@ void dlab_hosted_reset_pools(dlab_hosted *hosted, uint32_t server)
     }
 }
 
-int dlab_hosted_emit_pools(dlab_hosted *hosted, int table)
+int dlab_hosted_emit_pools(dlab_hosted *hosted)
 {
+    if (hosted->pools.meters.count == 0) return DLAB_OK;
+
     /* The world's time is that of its last event, which may be long before the end. */
     const dlab_world *world = &hosted->run->trial.world;
     const bool is_cut = hosted->run->is_stopped || (world->broken >= 0 && hosted->p.trial.stop_on_violation);
-    const int64_t end = is_cut ? dlab_world_now(world) : hosted->pools.until_ns;
+    const int64_t end =
+        is_cut || hosted->pools.until_ns == INT64_MAX ? dlab_world_now(world) : hosted->pools.until_ns;
     hosted_pool_meter *meters = hosted->pools.meters.rows;
     for (size_t k = 0; k < hosted->pools.meters.count; k++) {
         if (meters[k].name->owner == 0) continue;
@@ -116,7 +142,7 @@ int dlab_hosted_emit_pools(dlab_hosted *hosted, int table)
             .timeouts = sum->timeouts,
         };
         strncpy(row.name.text, sum->name->bytes, sizeof row.name.text - 1);
-        if (dlab_emit(hosted->run->ctx, table, &row)) return dlab_hosted_take_error(hosted);
+        if (dlab_emit(hosted->run->ctx, TABLE_POOLS, &row)) return dlab_hosted_take_error(hosted);
     }
     return DLAB_OK;
 }

@@ -33,8 +33,8 @@ void dlab_hosted_count_wait(dlab_hosted *hosted, int64_t meter, int64_t asked_at
 
 /* A server has crashed. */
 void dlab_hosted_reset_pools(dlab_hosted *hosted, uint32_t server);
-/* Write the table, which has this number, at the end of a run. */
-int dlab_hosted_emit_pools(dlab_hosted *hosted, int table);
+/* Write the table at the end of a run. */
+int dlab_hosted_emit_pools(dlab_hosted *hosted);
 void dlab_hosted_forget_pools(dlab_hosted *hosted);
 
 #endif
