@@ -2,6 +2,7 @@
 #include <distlab/setup.h>
 
 #include "engine/frame/policy.h"
+#include "engine/protocol/hosted/hosted_pools.h"
 #include "engine/protocol/hosted/store_internal.h"
 #include "engine/sim/tenants.h"
 
@@ -123,12 +124,12 @@ static void conclude(dlab_hosted *hosted, const dlab_trial_metrics *measured)
     metrics->bytes = measured->bytes;
 }
 
-/* Serve the host. The clients are not those of a workload, so the trace is the only table. */
+/* Serve the host. The clients are not those of a workload, so their tables stay empty. */
 static int serve(dlab_hosted *hosted, hosted_run *run)
 {
     dlab_ctx *ctx = run->ctx;
     dlab_trial_metrics *measured = dlab_alloc(ctx, 1, sizeof *measured);
-    ctx->wanted &= 1u << TABLE_TRACE;
+    ctx->wanted &= 1u << TABLE_TRACE | 1u << TABLE_POOLS;
     if (measured == NULL ||
         dlab_hosted_propagate(hosted, dlab_hosted_begin(hosted, hosted->store->design.params, run)))
         return ctx->err.code;
@@ -147,6 +148,7 @@ static int serve(dlab_hosted *hosted, hosted_run *run)
     if (dlab_trial_run(&run->trial, ctx) == DLAB_OK) {
         conclude(hosted, measured);
         (void)dlab_hosted_emit_trace(hosted);
+        (void)dlab_hosted_emit_pools(hosted);
     }
     return dlab_trial_close(&run->trial, ctx->err.code);
 }
