@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 import time
-from typing import TYPE_CHECKING, Any, NamedTuple, overload
+from typing import TYPE_CHECKING, Any, overload
 
 from distlab import _core
 from distlab._base.aliases import Axes
@@ -14,6 +14,7 @@ from distlab._histories.history import History, is_iterable, read_history
 from distlab._histories.operation import BOOL, INT, NIL, OUTCOMES, TEXT, Operation
 from distlab._histories.reading import naming_lines, what_was_read
 from distlab._histories.ties import core_to_check
+from distlab._histories.user_spec import NEVER_REFUSES, User
 from distlab._histories.why import assumed, limit, why
 
 if TYPE_CHECKING:
@@ -172,9 +173,9 @@ def _check(
         "memory": size("memory", memory), "explain": boolean("explain", explain),
         "shrink": boolean("shrink", shrink), "token": token,
     }  # fmt: skip
-    name, user = spec_name(spec)
+    name, user = spec_name(spec, history)
     if user is not None:
-        options |= user.options(history)
+        options |= user.options()
     began = time.perf_counter()
     try:
         with naming_lines(history, first=1):
@@ -183,6 +184,10 @@ def _check(
         if user is None and "txn" in history.functions:
             error.args = (f"{error}. {TRANSACTIONS}",)
         raise
+    if user is not None and found["valid"]:
+        found["never_refuses"] = not user.can_refuse()
+    elif user is not None and found["valid"] is False and criterion == "linearizable" and shrink and explain:
+        found = user.shorten_witness(found, options)
     seconds = time.perf_counter() - began
     return Verdict(history, user.name if user else name, criterion, fail, found, seconds, core, options)
 
@@ -204,7 +209,7 @@ def as_history(history: Any) -> History:
     raise TypeError(f"history must be a History, a path or events, not {short(history)}")
 
 
-def spec_name(spec: object) -> tuple[str, User | None]:
+def spec_name(spec: object, history: History) -> tuple[str, User | None]:
     """The name of the specification in the core, and the user's own specification or None."""
     if isinstance(spec, str):
         name = spec.replace("-", "_")
@@ -218,7 +223,7 @@ def spec_name(spec: object) -> tuple[str, User | None]:
             f"spec must be one of {', '.join(specifications())}, or an object with the methods init() and "
             f"step(state, op), not {short(spec)}"
         )
-    return "user", User(spec)
+    return "user", User(spec, history)
 
 
 def initial_cell(history: History, initial: Any) -> tuple[object, tuple[int, int, int]]:
@@ -241,83 +246,6 @@ def _cell(history: History, value: object) -> tuple[int, int, int] | None:
     return (integer("initial", value, -(2**63), 2**63 - 1), 0, INT)
 
 
-class Asked(NamedTuple):
-    """An operation as passed to the user's specification."""
-
-    f: str
-    key: object
-    argument: object
-    result: object
-    outcome: str
-
-
-class User:
-    """A specification written in Python. Its states are numbered; equal states have the same number."""
-
-    def __init__(self, spec: Any) -> None:
-        self.spec = spec
-        self.name = getattr(spec, "name", None) or type(spec).__name__
-        self.states: list[object] = []
-        self.ids: dict[object, int] = {}
-        self.number(spec.init(), "init()")
-
-    def number(self, state: object, what: str) -> int:
-        if state is None:
-            raise TypeError(
-                f"{self.name}.{what} returned None, which means 'impossible'; use another value, such as ()"
-            )
-        try:
-            known = self.ids.get(state)
-        except TypeError:
-            raise TypeError(
-                f"{self.name}.{what} returned {short(state)}, which is not hashable; use a tuple or frozenset"
-            ) from None
-        if known is None:
-            known = self.ids[state] = len(self.states)
-            self.states.append(state)
-        return known
-
-    def options(self, history: History) -> dict[str, Any]:
-        """The arguments for the core: step, describe, by_key and reads."""
-        import numpy as np
-
-        dtype = history.array.dtype["key"]
-        cells = {}
-
-        def value(cell: tuple[int, int, int]) -> object:
-            if cell not in cells:
-                cells[cell] = history.value(np.array(cell, dtype))
-            return cells[cell]
-
-        def step(
-            state: int,
-            f: int,
-            outcome: int,
-            key: tuple[int, int, int],
-            argument: tuple[int, int, int],
-            result: tuple[int, int, int],
-        ) -> int:
-            info = OUTCOMES[outcome] == "info"
-            op = Asked(
-                history.texts[f],
-                value(key),
-                value(argument),
-                None if info else value(result),
-                OUTCOMES[outcome],
-            )
-            after = self.spec.step(self.states[state], op)
-            return -1 if after is None else self.number(after, f"step(..., {op.f})")
-
-        words = getattr(self.spec, "describe", None) or short
-        reads = getattr(self.spec, "reads", ())
-        return {
-            "step": step,
-            "describe": lambda state: str(words(self.states[state])),
-            "by_key": bool(getattr(self.spec, "by_key", False)),
-            "reads": [k for k, text in enumerate(history.texts) if text in reads],
-        }
-
-
 def _doubt(history: History, fail: str) -> str:
     """Why a valid order of these operations proves nothing, or ""."""
     if len(history) == 0:
@@ -335,7 +263,8 @@ class Verdict:
     ----------
     valid : bool or None
         Whether the history is consistent. None: a limit was reached before the check was finished, the
-        history is empty, or its file has no successful operation or has lines that were left out.
+        history is empty, its file has no successful operation or has lines that were left out, or your
+        specification refuses none of its operations in any state.
     reason : str
         The limit that was reached, or one of the other causes of None.
     order : list of Operation
@@ -369,6 +298,8 @@ class Verdict:
         self.history, self.spec, self.criterion, self.fail = history, spec, criterion, fail
         self.valid, self.reason = found["valid"], found["reason"]
         self._doubt = _doubt(history, fail) if self.valid else ""
+        if found.get("never_refuses") and not self._doubt and history.outcomes["ok"]:
+            self._doubt = NEVER_REFUSES
         if self._doubt:
             self.valid, self.reason = None, self._doubt
         self.explored, self.seconds, self.memory = found["states"], seconds, found["peak_bytes"]
@@ -436,6 +367,12 @@ class Verdict:
         cost = f"{self.explored} states, {self.seconds:.3g} s"
         if count == 0:
             return f"{head}. The history is empty, so nothing was checked: was it recorded?"
+        if self._doubt == NEVER_REFUSES:
+            return (
+                f"{head}. {self.spec}.step refused none of them in any state that was tried, so any order would "
+                "pass. It must return None for an impossible operation, and the history needs one whose result "
+                "depends on the state, such as a read."
+            )
         if self._doubt and self.history.reading.left_out:
             return f"{head}. They have a valid order, but lines of the file were left out."
         if self.valid is None and not self._doubt:

@@ -49,6 +49,8 @@ def why(verdict: Verdict) -> list[str]:
         lines.append(
             f"Possible states when it took effect{scope}: {'; '.join(states[:STATES_SHOWN])}{ellipsis}."
         )
+    if "start" in verdict.details:
+        lines.append(f"The operations before the witness leave only one state: {verdict.details['start']}.")
     subject = (
         "This operation alone has" if len(witness) == 1 else f"These {len(witness)} operations alone have"
     )

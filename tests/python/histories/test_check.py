@@ -180,7 +180,12 @@ def test_all_agree_on_random_histories():
     for _ in range(250):
         history = random_history(rng, 3, 5)
         fast = dl.check_linearizable(history, "cas_register")
-        assert dl.check_linearizable(history, Register).valid is fast.valid
+        user = dl.check_linearizable(history, Register)
+        if user.reason == "step never returned None":  # it has only writes, or the state never changes
+            functions = {op.f for op in history if op.outcome == "ok"}
+            assert fast.valid and functions in ({"write"}, {"read"})
+        else:
+            assert user.valid is fast.valid
         assert brute(history, "cas_register", True) is fast.valid, history.to_jsonl()
         if len(history) <= 5:
             own = dl.check_sequential(history, "cas_register").valid
