@@ -284,7 +284,7 @@ static int host_open(dlab_py_host *host, PyObject *invariants, PyObject *workloa
     }
     for (Py_ssize_t k = 0; k < count; k++)
         if ((host->invariants[k] = dlab_py_utf8(PyTuple_GetItem(names, k))) == NULL) return -1;
-    if (count > 0) given.check = on_check;
+    if (count > 0 || promises != Py_None) given.check = on_check;
     given.as_maelstrom = as_maelstrom;
     if (dlab_py_read_promises(promises, &given) < 0) return -1;
     if ((workload != Py_None && (given.workload = dlab_py_utf8(workload)) == NULL) ||
@@ -339,7 +339,7 @@ static PyMethodDef host_methods[] = {
     { "random", host_random, METH_NOARGS, PyDoc_STR("A random number from 0 to below 1.") },
     { "below", host_below, METH_O, PyDoc_STR("A random integer from 0 to below this one.") },
     { "outcome", dlab_py_host_outcome, METH_NOARGS,
-      PyDoc_STR("broken valid why results peak_bytes subjects stopped_at.") },
+      PyDoc_STR("broken valid why results peak_bytes subjects stopped_at tallies.") },
     { "schema", dlab_py_host_schema, METH_NOARGS, PyDoc_STR("As trace_schema, with the names of the run.") },
     { "bytes", dlab_py_host_bytes, METH_O, PyDoc_STR("The bytes of a key in a table, or None.") },
     { "history", dlab_py_host_history, METH_NOARGS, PyDoc_STR("As history_parts, or None.") },

@@ -19,13 +19,14 @@ typedef struct dlab_py_node {
 typedef struct dlab_py_stage {
     PyObject_HEAD dlab_py_state *state;
     PyObject *host;
-    PyObject *nodes;        /* list: each node, or None while it is down */
-    PyObject *senders;      /* sequence: the id for each number, beginning with those of the nodes */
-    PyObject *numbers;      /* dict: the number for each id */
-    PyObject *message_type; /* a subclass of MessageBase */
-    PyObject *strings;      /* list: the cache of names and short texts that recur in messages */
-    PyObject *stepping;     /* the node whose step is under way, or NULL */
-    long long calls;        /* the steps so far */
+    PyObject *nodes;             /* list: each node, or None while it is down */
+    PyObject *senders;           /* sequence: the id for each number, beginning with those of the nodes */
+    PyObject *numbers;           /* dict: the number for each id */
+    PyObject *message_type;      /* a subclass of MessageBase */
+    PyObject *strings;           /* list: the cache of names and short texts that recur in messages */
+    PyObject *stepping;          /* the node whose step is under way, or NULL */
+    PyObject *delivered, *fired; /* in a search, sets of the types of message and of the timers; else NULL */
+    long long calls;             /* the steps so far */
 } dlab_py_stage;
 
 /* The strings that are needed in every step. They are interned once, in `state->node_names`. */

@@ -14,22 +14,32 @@ static int on_check_settled(void *arg, dlab_hosted *hosted, int *unsettled)
     return dlab_py_node_failed(hosted);
 }
 
+static int on_name_unreached(void *arg, dlab_hosted *hosted, char *names, size_t size)
+{
+    const dlab_py_host *host = arg;
+    PyObject *result = PyErr_Occurred() ? NULL : PyObject_CallMethod(host->stage, "name_unreached", NULL);
+    const char *text = result != NULL ? dlab_py_utf8(result) : NULL;
+    if (text != NULL) (void)PyOS_snprintf(names, size, "%s", text);
+    Py_XDECREF(result);
+    return text != NULL ? DLAB_OK : dlab_py_node_failed(hosted);
+}
+
 int dlab_py_read_promises(PyObject *promises, dlab_hosted_host *host)
 {
     dlab_assumptions *assumed = &host->assumptions;
     PyObject *never_fail;
-    int settled_count, promises_majority;
+    int settled_count, promises_majority, has_sometimes;
     if (promises == Py_None) return 0;
-    if (!PyArg_Parse(promises, "(IO!ip)", &assumed->down_max, &PyBytes_Type, &never_fail, &settled_count,
-                     &promises_majority))
+    if (!PyArg_Parse(promises, "(IO!ipp)", &assumed->down_max, &PyBytes_Type, &never_fail, &settled_count,
+                     &promises_majority, &has_sometimes))
         return -1;
     assumed->never_fail = (const unsigned char *)PyBytes_AsString(never_fail);
     assumed->never_fail_length = (size_t)PyBytes_Size(never_fail);
     host->promises_majority = promises_majority != 0;
-    if (settled_count <= 0) return 0;
-    host->check_settled = on_check_settled;
+    if (has_sometimes) host->name_unreached = on_name_unreached;
+    if (settled_count > 0) host->check_settled = on_check_settled;
     const dlab_py_host *owner = host->arg;
-    if (settled_count == PyTuple_Size(PyTuple_GetItem(owner->held, 0))) host->check = NULL;
+    if (!has_sometimes && settled_count == PyTuple_Size(PyTuple_GetItem(owner->held, 0))) host->check = NULL;
     return 0;
 }
 

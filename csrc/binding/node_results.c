@@ -24,6 +24,19 @@ PyObject *dlab_py_cited_calls(const dlab_cited_calls *cited)
     return list;
 }
 
+/* (name, tried, succeeded, enough) of each tally of requests. */
+static PyObject *list_tallies(const dlab_workload_run_verdict *verdict)
+{
+    PyObject *list = PyList_New(0);
+    for (int32_t k = 0; list != NULL && verdict != NULL && k < verdict->tally_count; k++) {
+        const dlab_request_tally *tally = &verdict->tallies[k];
+        PyObject *row = Py_BuildValue("(Nnnn)", dlab_py_text(tally->name), (Py_ssize_t)tally->tried,
+                                      (Py_ssize_t)tally->succeeded, (Py_ssize_t)tally->enough);
+        if (dlab_py_append(list, row) < 0) Py_CLEAR(list);
+    }
+    return list;
+}
+
 PyObject *dlab_py_host_outcome(PyObject *self, PyObject *Py_UNUSED(ignored))
 {
     const dlab_hosted *h = results_finished(self);
@@ -32,11 +45,11 @@ PyObject *dlab_py_host_outcome(PyObject *self, PyObject *Py_UNUSED(ignored))
     PyObject *stopped_at = o->stopped_at_ns == DLAB_NEVER
                                ? Py_NewRef(Py_None)
                                : PyFloat_FromDouble((double)o->stopped_at_ns / 1e9);
-    return Py_BuildValue("{s:i,s:i,s:N,s:y#,s:n,s:n,s:N,s:N}", "broken", o->broken, "valid", (int)o->valid,
-                         "why", dlab_py_text(o->why != NULL ? o->why : ""), "results", o->results.at,
-                         (Py_ssize_t)o->results.length, "peak_bytes", (Py_ssize_t)o->peak_bytes, "subjects",
-                         (Py_ssize_t)o->subjects, "stopped_at", stopped_at, "cited",
-                         dlab_py_cited_calls(&o->cited));
+    return Py_BuildValue(
+        "{s:i,s:i,s:N,s:y#,s:n,s:n,s:N,s:N,s:N}", "broken", o->broken, "valid", (int)o->valid, "why",
+        dlab_py_text(o->why != NULL ? o->why : ""), "results", o->results.at, (Py_ssize_t)o->results.length,
+        "peak_bytes", (Py_ssize_t)o->peak_bytes, "subjects", (Py_ssize_t)o->subjects, "stopped_at",
+        stopped_at, "cited", dlab_py_cited_calls(&o->cited), "tallies", list_tallies(o->verdict));
 }
 
 PyObject *dlab_py_host_schema(PyObject *self, PyObject *Py_UNUSED(ignored))

@@ -6,6 +6,7 @@
 #include "binding/node.h"
 #include "engine/containers/rows.h"
 #include "engine/protocol/searched/searched.h"
+#include "engine/protocol/workloads/workload.h"
 
 typedef struct node_search {
     search_call call;
@@ -119,13 +120,25 @@ static PyObject *coins_list(const dlab_choices *schedule)
     return list;
 }
 
+/* Do the workloads count requests of this type as reads? */
+static bool is_read(const char *name)
+{
+    for (const dlab_node_workload *const *workload = dlab_node_workloads; *workload != NULL; workload++) {
+        const dlab_request_type *type = (*workload)->alphabet != NULL ? (*workload)->alphabet->types : NULL;
+        for (; type != NULL && type->name != NULL; type++)
+            if (type->kind == DLAB_REQUEST_READ && strcmp(type->name, name) == 0) return true;
+    }
+    return false;
+}
+
 /* The members of Requests in node_coverage.py. */
 static PyObject *requests_of(const dlab_searched_requests *r)
 {
     PyObject *types = PyDict_New(), *options = PyList_New(0);
     for (int k = 0; types != NULL && r->types != NULL && k < DLAB_SEARCHED_TYPES_MAX && r->types[k] != NULL;
          k++) {
-        PyObject *reach = Py_BuildValue("(II)", r->by_type[k].sent, r->by_type[k].succeeded);
+        PyObject *reach =
+            Py_BuildValue("(IIi)", r->by_type[k].sent, r->by_type[k].succeeded, is_read(r->types[k]));
         if (reach == NULL || PyDict_SetItemString(types, r->types[k], reach) < 0) Py_CLEAR(types);
         Py_XDECREF(reach);
     }

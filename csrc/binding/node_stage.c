@@ -22,17 +22,28 @@ static PyObject *read_message(const dlab_py_stage *stage, const stage_event *eve
     return message;
 }
 
+static int note_type(const dlab_py_stage *stage, PyObject *message)
+{
+    PyObject *type = PyObject_GetItem(message, DLAB_PY_NAME(stage->state, type));
+    const int code = type != NULL ? PySet_Add(stage->delivered, type) : -1;
+    Py_XDECREF(type);
+    return code;
+}
+
 /* Return the result of the event's handler. If the node has tasks, they see messages and timers first. */
 static PyObject *call_handler(dlab_py_stage *stage, const stage_event *event, PyObject *node,
                               dlab_py_tasks *tasks)
 {
     dlab_py_state *state = stage->state;
+    if (event->kind == DLAB_HOSTED_TIMER && stage->fired != NULL && PySet_Add(stage->fired, event->data) < 0)
+        return NULL;
     if (event->kind == DLAB_HOSTED_TIMER)
         return tasks != NULL ? DLAB_PY_CALL(state, tasks, fire, event->data)
                              : DLAB_PY_CALL(state, node, on_timer, event->data);
     if (event->kind != DLAB_HOSTED_MESSAGE)
         return PyObject_CallMethod((PyObject *)stage, "_start", "lnO", event->kind, event->node, event->data);
     PyObject *message = read_message(stage, event);
+    if (message != NULL && stage->delivered != NULL && note_type(stage, message) < 0) Py_CLEAR(message);
     if (message == NULL) return NULL;
     PyObject *result = tasks != NULL ? DLAB_PY_CALL(state, tasks, deliver, message)
                                      : DLAB_PY_CALL(state, node, on_message, message);
@@ -139,6 +150,8 @@ static const PyMemberDef stage_members[] = {
     { "_message_type", T_OBJECT_EX, offsetof(dlab_py_stage, message_type), 0, NULL },
     { "_strings", T_OBJECT_EX, offsetof(dlab_py_stage, strings), 0, NULL },
     { "stepping", T_OBJECT, offsetof(dlab_py_stage, stepping), 0, NULL },
+    { "delivered", T_OBJECT_EX, offsetof(dlab_py_stage, delivered), 0, NULL },
+    { "fired", T_OBJECT_EX, offsetof(dlab_py_stage, fired), 0, NULL },
     { "calls", T_LONGLONG, offsetof(dlab_py_stage, calls), 0, NULL },
     { NULL, 0, 0, 0, NULL },
 };

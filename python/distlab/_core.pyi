@@ -248,6 +248,8 @@ class StageBase:
     host: Any
     calls: int
     stepping: Any
+    delivered: set[str]
+    fired: set[str]
     _message_type: type[MessageBase]
     _strings: list[str | None]
     def step(self, event: int, k: int, data: Any, src: int, /) -> None: ...

@@ -187,7 +187,7 @@ static void a_store_must_answer_again_after_the_faults(void **unused)
 static void odd_answers_are_named(void **unused)
 {
     flaw = ONLY_READS;
-    expect_of_both(registers, DLAB_TEST_PASSED, "no write was ever answered");
+    expect_of_both(registers, DLAB_TEST_INCOMPLETE, "no write was ever answered");
     flaw = ANSWERS_TWICE;
     expect_of_both(registers, DLAB_TEST_VIOLATED, "finds 777");
 }

@@ -165,6 +165,7 @@ typedef struct dlab_tester {
     uint64_t crashes, facts_seen, told_from, told_until;
     FILE *scene;
     uint64_t scene_events;
+    bool has_handled;         /* a node has got a message, a timer or a request */
     uint32_t asked, answered; /* a bit for each kind of operation */
 } dlab_tester;
 

@@ -281,6 +281,7 @@ void dlab_tester_step(dlab_tester *t, const test_step *step, const dlab_message 
     t->has_acted = t->has_written = false;
     t->crash_points = 0;
     t->steps++;
+    t->has_handled |= step->kind == STEP_MESSAGE || step->kind == STEP_TIMER || step->kind == STEP_REQUEST;
     if (step->kind == STEP_MESSAGE) {
         t->message = *message;
         if (message->length > 0) memcpy(t->body, message->body, message->length);

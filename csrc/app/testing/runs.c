@@ -303,7 +303,8 @@ static void report_failures(runner *r)
 
 const char *dlab_tester_what_was_not_asked(const runner *r)
 {
-    if (r->t->test.request == NULL) return NULL;
+    const char *gap = dlab_tester_what_was_not_reached(r->t, false);
+    if (gap != NULL || r->t->test.request == NULL) return gap;
     if (r->answered == 0) return "no operation was answered";
     return r->has_restart && !r->has_reply_after_restart ? "no node answered a client after its restart"
                                                          : NULL;

@@ -223,9 +223,9 @@ static void report_bounds(const searcher *s, const dlab_exploration *x, const ch
     dlab_tester *t = s->t;
     const search_settings *p = &s->given;
     dlab_appender to = dlab_appender_of(t->result.text, sizeof t->result.text);
-    const bool is_unanswered = t->asked != 0 && t->answered == 0;
-    dlab_tester_conclude(t, why == NULL && !is_unanswered, &to);
-    if (is_unanswered) dlab_append(&to, "no operation was answered; ");
+    const char *gap = dlab_tester_what_was_not_reached(t, true);
+    dlab_tester_conclude(t, why == NULL && gap == NULL, &to);
+    if (gap != NULL) dlab_append(&to, "%s; ", gap);
     if (why != NULL) dlab_append(&to, "%s; no violation in only some schedules", why);
     else if (x->limit == DLAB_EXPLORER_LIMIT_NONE) dlab_append(&to, "no violation in any schedule");
     else

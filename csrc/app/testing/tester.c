@@ -100,13 +100,6 @@ static void print_ending(dlab_tester *t)
     if (found_nothing && t->test.receive != NULL && t->test.nodes > 1 && !t->sent_message)
         dlab_tester_print(t, "%s: warning: no node ever sent a message, so the test says little; raise %s\n",
                           name, t->timeless ? "timeouts" : "duration");
-    for (uint32_t kind = DLAB_TEST_READ; kind <= DLAB_TEST_CAS; kind++)
-        if (found_nothing && ((t->asked & ~t->answered) >> kind & 1) != 0)
-            dlab_tester_print(t, "%s: warning: no %s was ever answered, so the test says little about them\n",
-                              name,
-                              kind == DLAB_TEST_READ    ? "read"
-                              : kind == DLAB_TEST_WRITE ? "write"
-                                                        : "cas");
     if (t->err.code != DLAB_OK) {
         t->result.verdict = DLAB_TEST_ERROR;
         (void)snprintf(t->result.text, sizeof t->result.text, "%s", t->err.text);

@@ -494,13 +494,22 @@ int dlab_trial_run_with(dlab_trial *t, const dlab_trial_series *series, dlab_ctx
     return ctx->port != NULL ? run_as_component(t, series, ctx) : run_alone(t, series, ctx);
 }
 
+/* A run whose clients asked and were never served has checked nothing. */
+static void report_to_swarm(dlab_trial *t)
+{
+    const dlab_client_watch *watch = &t->watch;
+    const bool has_asked = watch->so_far.abandoned > 0 || watch->waiting > 0;
+    if (has_asked && watch->so_far.served == 0 && watch->answered == 0)
+        dlab_swarm_set_verdict(t->world.ctx->swarm, DLAB_SWARM_UNDECIDED, NULL);
+    dlab_swarm_check_world(&t->world, dlab_promised_linearizable(t).invariant);
+}
+
 int dlab_trial_close(dlab_trial *t, int code)
 {
     if (code == DLAB_OK) count_violations(t); /* a model may have checked more since the run */
     if (t->world.ctx != NULL) {
         if (code == DLAB_OK) dlab_trial_warn_unchecked(t, t->world.ctx);
-        if (code == DLAB_OK && t->world.ctx->swarm != NULL)
-            dlab_swarm_check_world(&t->world, dlab_promised_linearizable(t).invariant);
+        if (code == DLAB_OK && t->world.ctx->swarm != NULL) report_to_swarm(t);
         if (code == DLAB_OK) code = dlab_world_finish(&t->world);
         dlab_world_close(&t->world);
     }

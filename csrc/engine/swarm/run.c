@@ -441,6 +441,7 @@ void dlab_swarm_note_restart(dlab_swarm_run *run, bool has_restart, bool has_rep
 void dlab_swarm_check_world(const dlab_world *w, int linearizable)
 {
     dlab_swarm_run *run = w->ctx->swarm;
+    if (run->taken.count == 0) dlab_swarm_set_verdict(run, DLAB_SWARM_UNDECIDED, NULL);
     if (w->broken < 0) return;
     const bool is_final = run->broke_in_a_step || w->broken == linearizable;
     dlab_swarm_set_verdict(run, is_final ? DLAB_SWARM_VIOLATED : DLAB_SWARM_STUCK,

@@ -64,7 +64,7 @@ def is_axis(name: str, value: object) -> bool:
         return False
     if name == "never_fail" and isinstance(value, (list, tuple, set)) and all(map(_is_node_id, value)):
         return False
-    if name == "settled" and isinstance(value, (list, tuple)) and all(map(callable, value)):
+    if name in ("settled", "sometimes") and isinstance(value, (list, tuple)) and all(map(callable, value)):
         return False
     if name not in ("nodes", "invariants", "workload") or not isinstance(value, (list, tuple)):
         return True

@@ -92,7 +92,7 @@ def find_violated(invariants: Sequence[Invariant], nodes: Mapping[str, View], co
     `count` is the number of this check. The first 15 checks, and those whose number is a power of two, also
     verify that the invariants change no state.
     """
-    is_guarded = count < 16 or count & (count - 1) == 0
+    is_guarded = _is_guarded(count)
     for index, invariant in enumerate(invariants):
         try:
             answer = _call_guarded(invariant, nodes) if is_guarded else invariant(nodes)
@@ -106,6 +106,28 @@ def find_violated(invariants: Sequence[Invariant], nodes: Mapping[str, View], co
             raise
         return index, assertion_text or f"{name_of(invariant)} does not hold for {_format_states(nodes)}."
     return -1, ""
+
+
+class Sometimes:
+    """The conditions that must be true at some time. One that was true is not called again."""
+
+    def __init__(self, conditions: Mapping[str, Invariant]) -> None:
+        self.names = list(conditions)
+        self.awaited = dict(conditions)
+
+    def look(self, nodes: Mapping[str, View], count: int) -> None:
+        """Call the conditions that were never true. `count` is as in `find_violated`."""
+        for name, condition in list(self.awaited.items()):
+            try:
+                if _holds(_call_guarded(condition, nodes) if _is_guarded(count) else condition(nodes)):
+                    del self.awaited[name]
+            except Exception as error:
+                error.add_note(f"in the condition {name} of sometimes, with {_format_states(nodes)}")
+                raise
+
+
+def _is_guarded(count: int) -> bool:
+    return count < 16 or count & (count - 1) == 0
 
 
 def _call_guarded(invariant: Invariant, nodes: Mapping[str, View]) -> object:

@@ -19,6 +19,7 @@ from distlab._base.checks import RESERVED, nearest, seconds, short
 from distlab._base.notices import Notice, about_own_code
 from distlab._base.user_signature import signature_of
 from distlab._core import UnknownNameError
+from distlab._nodes import promises
 from distlab._nodes.node import EVENTS, Node
 
 if TYPE_CHECKING:
@@ -166,7 +167,7 @@ def check_user_parameters(cluster: Cluster, names: Iterable[str], built_in: Iter
     return a notice for each name that merely resembles a built-in parameter, or that no node reads.
     """
     built_in = list(built_in)
-    checks = [*cluster.invariants, *cluster.promises.get("settled", ())]
+    checks = [*cluster.invariants, *promises.list_functions(cluster)]
     mentioned_names = mentioned([*(node for node in cluster.nodes if isinstance(node, type)), *checks])
     notices: list[Notice] = []
     messages = {}

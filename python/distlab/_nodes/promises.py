@@ -12,7 +12,8 @@ if TYPE_CHECKING:
     from distlab._nodes.cluster import Cluster
     from distlab._nodes.invariants import Invariant
 
-KEYWORDS = ("down_max", "never_fail", "settled", "progress")
+KEYWORDS = ("down_max", "never_fail", "settled", "sometimes", "progress")
+FUNCTIONS = ("settled", "sometimes")  # the keywords that take functions of the nodes
 MAJORITY = "majority"
 MAJORITY_PROGRESS = "majority_progress"  # what a swarm calls a violation of that promise
 RECOVERING = "recovering"  # a node that shows this counts as down
@@ -42,9 +43,9 @@ def _check(cluster: Cluster, name: str, value: Any) -> object:
         return integer(name, value, 1, int(cluster.model.field("nodes").max))
     if name == "never_fail":
         return _check_ids(value, len(cluster.nodes))
-    if name == "settled":
+    if name in FUNCTIONS:
         if not _are_functions(value):
-            raise TypeError(f"settled must be a list of functions of the nodes, not {short(value)}")
+            raise TypeError(f"{name} must be a list of functions of the nodes, not {short(value)}")
         return [value] if callable(value) else list(value)
     one_of(name, value, [MAJORITY])
     if cluster.workload is None:
@@ -67,6 +68,20 @@ def settled_of(cluster: Cluster) -> list[Invariant]:
     return list(cluster.promises.get("settled", ()))
 
 
+def name_conditions(cluster: Cluster) -> dict[str, Invariant]:
+    """The conditions that must be true at some time, by their names. A repeated name gets a number."""
+    named: dict[str, Invariant] = {}
+    for number, condition in enumerate(cluster.promises.get("sometimes", ()), 1):
+        name = name_of(condition)
+        named[f"{name} {number}" if name in named else name] = condition
+    return named
+
+
+def list_functions(cluster: Cluster) -> list[Invariant]:
+    """The functions of `settled` and `sometimes`."""
+    return [function for name in FUNCTIONS for function in cluster.promises.get(name, ())]
+
+
 def assumptions_for_core(cluster: Cluster) -> tuple[int, bytes]:
     """Return down_max or 0, and a byte for each node that is 1 if it never fails."""
     spared = set(cluster.promises.get("never_fail", ()))
@@ -80,18 +95,24 @@ def is_recovering(was_recovering: bool, marks: Iterable[tuple[str, str]]) -> boo
     return shown[-1] == RECOVERING if shown else was_recovering
 
 
-def for_host(cluster: Cluster) -> tuple[int, bytes, int, bool] | None:
+def for_host(cluster: Cluster) -> tuple[int, bytes, int, bool, bool] | None:
     """The argument `promises` of a Host."""
     if not cluster.promises:
         return None
-    return *assumptions_for_core(cluster), len(settled_of(cluster)), "progress" in cluster.promises
+    stated = cluster.promises
+    return (
+        *assumptions_for_core(cluster),
+        len(settled_of(cluster)),
+        "progress" in stated,
+        "sometimes" in stated,
+    )
 
 
 def keyword_text(cluster: Cluster) -> str:
     """The assumptions and promises as keywords for a repr, each after a comma."""
     texts = {name: short(value, 30) for name, value in cluster.promises.items()}
-    if "settled" in texts:
-        texts["settled"] = f"[{', '.join(map(name_of, settled_of(cluster)))}]"
+    for name in texts.keys() & FUNCTIONS:
+        texts[name] = f"[{', '.join(map(name_of, cluster.promises[name]))}]"
     return "".join(f", {name}={text}" for name, text in texts.items())
 
 

@@ -20,7 +20,7 @@ from distlab._inputs.design import Axis
 from distlab._inputs.model import hosted
 from distlab._inputs.table import table
 from distlab._inputs.user_code.own import OwnModel
-from distlab._nodes import call_values, isolation, program
+from distlab._nodes import call_values, isolation, program, promises
 from distlab._nodes.call_values import CLASSES, Splitter
 from distlab._nodes.disk import Disk
 from distlab._nodes.recorded import Declaration
@@ -66,7 +66,7 @@ class Nodes(NodeCode):
     ) -> None:
         self.cluster = cluster
         self.reached = [call_values.find_classes(cluster.nodes), cluster.invariants]
-        self.reached += cluster.promises.get("settled", ())
+        self.reached += promises.list_functions(cluster)
         self.repeats = all(isinstance(node, type) for node in nodes)
         self._classes = list(dict.fromkeys(node for node in nodes if isinstance(node, type)))
         self._declaration = declaration

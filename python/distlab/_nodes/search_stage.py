@@ -20,9 +20,10 @@ from distlab._nodes.disk import Disk, NotPlainError, describe_non_plain
 from distlab._nodes.message import check_body, pack, unpack
 from distlab._nodes.node import Node
 from distlab._nodes.node_random import SearchedRandom
+from distlab._nodes.reach import ObservedStage
 from distlab._nodes.sets import ORDER, Order, SortedFrozenset, SortedSet
 from distlab._nodes.snapshot import take_snapshot
-from distlab._nodes.stage import RESTART, START, TIMER, Stage
+from distlab._nodes.stage import RESTART, START, TIMER
 from distlab._nodes.task_ending import end_node
 
 if TYPE_CHECKING:
@@ -217,7 +218,7 @@ class SortedDisk(Disk):
         return {name: decoded(value) for name, value in (_core.plain_decode(data) if data else {}).items()}
 
 
-class ExploredStage(Stage):
+class ExploredStage(ObservedStage):
     """The nodes of a cluster in a search. The core calls ``outcomes`` and ``first_violated``."""
 
     host: Recorder
@@ -230,6 +231,8 @@ class ExploredStage(Stage):
         for node_class in dict.fromkeys(self.classes):
             _refuse_async_handlers(node_class)
         self.random = SearchedRandom(self.host)
+        self.observe()
+        self._has_checks = bool(cluster.invariants or self.sometimes.names)  # that look at the states
         self.begin(names, len(cluster.nodes))
         self._given_forms: dict[str, object] = {}  # see `_list_changed_params`
         self.crashes = crashes
@@ -329,7 +332,7 @@ class ExploredStage(Stage):
     def _crashed(self, local: NodeState) -> NodeState:
         """The state after a crash. Without invariants, only attribute names are kept, for error hints."""
         state = local.state
-        if not self.cluster.invariants:
+        if not self._has_checks:
             state = _core.plain_encode(dict.fromkeys(decoded(state)))
         return local._replace(state=state, timers=(), down=True, is_recovering=False)
 
@@ -467,11 +470,11 @@ class ExploredStage(Stage):
         size = OVERHEAD + sum(len(body) + 120 for _, body in outcome.sends)
         if number == len(self.node_states):
             self.node_states.append(local)
-            size += len(local.state) * (20 if self.cluster.invariants else 1) + len(local.disk or b"")
+            size += len(local.state) * (20 if self._has_checks else 1) + len(local.disk or b"")
             size += sum(BYTES_PER_STATEMENT + len(statement) for statement in local.said)
         local = self.node_states[number]
         # Without invariants, states that have the same statements need only one check.
-        view_key = (k, local.state, local.down) if self.cluster.invariants else (k, b"", False)
+        view_key = (k, local.state, local.down) if self._has_checks else (k, b"", False)
         view = self.view_numbers.setdefault((*view_key, local.said), len(self.views))
         if view == len(self.views):
             self.views.append(view_key)
@@ -484,7 +487,7 @@ class ExploredStage(Stage):
 
     def first_violated(self, views: Sequence[int]) -> int:
         """The index of the first invariant that these views violate, or -1."""
-        index = self._check_invariants(views) if self.cluster.invariants else -1
+        index = self._check_invariants(views) if self._has_checks else -1
         self.disagreement = None
         if index < 0 and self.compares:
             said = [self.said_in_view[number] for number in views]
@@ -498,6 +501,7 @@ class ExploredStage(Stage):
                 self.views[number] = invariants.View(self.load(k, state), not down, self.read_clocks)
         nodes = {name: self.views[number] for name, number in zip(self.servers, views, strict=True)}
         self.checks += 1
+        self.sometimes.look(invariants.Views(nodes), self.checks)
         index, self.why = invariants.find_violated(
             self.cluster.invariants, invariants.Views(nodes), self.checks
         )

@@ -19,6 +19,7 @@ from distlab._nodes.disk import NotPlainError
 from distlab._nodes.errors import NodeError
 from distlab._nodes.message import described
 from distlab._nodes.promises import MAJORITY_PROGRESS
+from distlab._nodes.reach import UNDER_FAULTS, ObservedStage, Reach, Seen, Tally
 from distlab._nodes.recorded import find_declaration
 from distlab._nodes.run import ClusterRun, disk_for, run_key
 from distlab._nodes.stage import Stage
@@ -98,6 +99,7 @@ class Player:
     """Carries out the runs of a swarm search without keeping results.
 
     `longest_run` is the longest simulated duration, in s, that was planned for any run with faults.
+    `seen` is what the last run has reached. It is not yet in `reach`, because the run may be played again.
     """
 
     def __init__(self, cluster: Cluster, memory_max: int, token: Token | None) -> None:
@@ -105,6 +107,9 @@ class Player:
         self._limits: JsonObject = {"memory_max": memory_max, "token": token}
         self._setups: dict[tuple[tuple[str, object], ...], _Setup] = {}  # by the changes other than TIMING
         self.longest_run = 0.0
+        self.reach = Reach()
+        self.seen: Seen | None = None
+        self._is_calm = False
 
     @isolation.isolate
     def __call__(self, plan: JsonObject, run: object) -> str | None:
@@ -114,9 +119,14 @@ class Player:
         """
         if plan["purpose"] == "searching":
             self.longest_run = max(self.longest_run, plan["duration"] + plan["heal_time"])
+            self.count_last_run()
         setup = self._set_up(plan)
         keys = np.array([plan["key"]], np.uint64)
-        stage = Stage(setup.cluster, disk=setup.disk, values=setup.values, declaration=setup.declaration)
+        stage = ObservedStage(
+            setup.cluster, disk=setup.disk, values=setup.values, declaration=setup.declaration
+        )
+        stage.observe()
+        tallies = []
         if plan["purpose"] == "searching" and plan["key"] % RUNS_PER_GUARDED_RUN:
             stage.checks = UNGUARDED
         try:
@@ -124,13 +134,30 @@ class Player:
                 _core.sweep(
                     setup.model, setup.rows, keys, pool=setup.pool, host=stage.host, swarm=run, **self._limits
                 )
+            tallies = [Tally(*tally) for tally in stage.host.outcome()["tallies"]]
             stage.check_tasks()
         except NodeError as error:
             _raise_if_refusal(error)
             return NO_EXCEPTION
         finally:
             stage.close()
+            self._note_run(plan["purpose"], stage, tallies)
         return None
+
+    def _note_run(self, purpose: str, stage: ObservedStage, tallies: list[Tally]) -> None:
+        if purpose == "learning":
+            self._is_calm = True
+        elif purpose != "confirming":
+            self._is_calm = False
+        if purpose != "shortening":
+            self.seen = stage.list_seen(t for t in tallies if not (self._is_calm and t.name == UNDER_FAULTS))
+
+    def count_last_run(self) -> Reach:
+        """Add the last run to `reach`, and return that."""
+        if self.seen is not None:
+            self.reach.add(self.seen)
+        self.seen = None
+        return self.reach
 
     def _set_up(self, plan: JsonObject) -> _Setup:
         changes = _list_changes(self._given, plan)

@@ -27,6 +27,8 @@ if TYPE_CHECKING:
     from distlab._base.aliases import JsonObject
     from distlab._core import Token
     from distlab._nodes.cluster import Cluster
+    from distlab._nodes.reach import Reach as SearchReach
+    from distlab._nodes.reach import Seen
 
 SECONDS_ALONE = 0.5  # a shorter search starts no worker
 BLOCK_SECONDS = 0.2
@@ -35,10 +37,11 @@ PROBE_RUNS = 4  # played both here and in each worker, to see whether they go th
 
 
 class Played(NamedTuple):
-    """A run that did not fail: its tally for the core, and its simulated duration in s."""
+    """A run that did not fail: its tally for the core, its simulated duration in s, and what it reached."""
 
     tally: bytes
     duration: float
+    seen: Seen
 
 
 Block = dict[int, Played]  # by the number of the run
@@ -53,9 +56,9 @@ def _play_runs(player: Player, inputs: JsonObject, course: bytes, numbers: range
             tally = _core.swarm(player, **inputs, ahead=(course, number))["tally"]
         except Exception:  # noqa: BLE001 - it is raised again when the search plays this run
             break
-        if tally is None:
+        if tally is None or player.seen is None:
             break
-        block[number] = Played(tally, player.longest_run)
+        block[number] = Played(tally, player.longest_run, player.seen)
     return block
 
 
@@ -86,12 +89,19 @@ class Workers:
     """The helpers of one search. `fetch` is for ``_core.swarm``, whose other keywords are `inputs`.
 
     `count` is the number of processes; 0: one for each core. `longest_run` is as in Player, for the runs
-    whose tallies were fetched.
+    whose tallies were fetched. These runs are added to `reach`.
     """
 
     def __init__(
-        self, cluster: Cluster, inputs: JsonObject, count: int, memory_max: int, token: Token | None
+        self,
+        cluster: Cluster,
+        inputs: JsonObject,
+        count: int,
+        memory_max: int,
+        token: Token | None,
+        reach: SearchReach,
     ) -> None:
+        self._reach = reach
         self._cluster, self._inputs, self._count = cluster, inputs, count or _core.cores()
         self._memory_max, self._token = memory_max, token
         self._started = time.perf_counter()
@@ -119,6 +129,7 @@ class Workers:
         if played is None:
             return None
         self.longest_run = max(self.longest_run, played.duration)
+        self._reach.add(played.seen)
         return played.tally
 
     def _advance(self, course: bytes, number: int) -> None:

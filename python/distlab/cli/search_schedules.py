@@ -28,7 +28,7 @@ EXAMPLE = f"{PROG} search-schedules consensus.raft --bug vote_not_persisted cras
 OPTIONS = ("bug", "strategy", "schedule", "seed", "threads", "memory")
 JSON_ATTRIBUTES = (
     "holds broken limit crowded states generated longest runs failures first_failure found_length collision "
-    "seconds memory steps verdict tried requests ignored caveats"
+    "seconds memory steps verdict tried reached requests ignored caveats"
 )
 
 

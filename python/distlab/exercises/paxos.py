@@ -24,6 +24,7 @@ from typing import TYPE_CHECKING, Any
 
 from distlab import Node
 from distlab.exercises._registers import execute, request_of
+from distlab.exercises.raft import has_leader
 
 if TYPE_CHECKING:
     from distlab._nodes.message import Message
@@ -294,7 +295,7 @@ _CALM = {
 _FAULTS = {**_CALM, "loss": 0.1, "duplicate": 0.05, "crash_rate": 0.5, "partition_rate": 2}
 
 CASES: list[Case] = [
-    (Paxos, _FAULTS, None),
+    (Paxos, {**_FAULTS, "sometimes": [has_leader]}, None),
     (ProposesItsOwnValues, _FAULTS, "nodes_agree"),
     (BreaksItsPromise, {**_CALM, "loss": 0.1, "partition_rate": 5}, "nodes_agree"),
 ]

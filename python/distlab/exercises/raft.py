@@ -221,6 +221,11 @@ def one_leader_per_term(nodes: Mapping[str, Any]) -> bool:
     return len(terms) == len(set(terms))
 
 
+def has_leader(nodes: Mapping[str, Any]) -> bool:
+    """Some node leads. Without this in `sometimes`, nodes that elect nobody would keep every invariant."""
+    return any(node.running and node.role == "leader" for node in nodes.values())
+
+
 def committed_entries_agree(nodes: Mapping[str, Any]) -> bool:
     """Any two nodes have applied the same entries, as far as both have come."""
     for a, b in combinations([node for node in nodes.values() if node.running], 2):
@@ -238,10 +243,15 @@ _ELECTIONS = {
     "delay": "uniform(10ms, 100ms)",
     "faults": "kind=crash, target=leader, rate=5, duration=1ms; kind=crash, node=2, rate=30, duration=1ms",
     "invariants": [one_leader_per_term],
+    "sometimes": [has_leader],
 }
 
 CASES: list[Case] = [
-    (Raft, {**_FAULTS, "invariants": [one_leader_per_term, committed_entries_agree]}, None),
+    (
+        Raft,
+        {**_FAULTS, "invariants": [one_leader_per_term, committed_entries_agree], "sometimes": [has_leader]},
+        None,
+    ),
     (
         ReadsLocally,
         {**_CALM, "faults": "kind=isolate, target=leader, time=0.5, duration=0.8"},

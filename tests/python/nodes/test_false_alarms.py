@@ -89,6 +89,10 @@ def test_a_wait_that_is_counted_in_ticks_is_no_lack_of_progress(node):
     result = swarm(dl.Cluster([node], workload="echo"), runs_max=25)
     assert result.broken is None
     assert result.kinds["crash"] > 0
+    if node.TICKS_AT_START:  # the faults end before it serves anybody
+        assert result.verdict.startswith("Undecided: No request succeeded before the faults ended")
+        assert "raise duration" in result.verdict
+        result = swarm(result.cluster, runs_max=25, duration=5)
     assert result.conclusion == "nothing found"
 
 

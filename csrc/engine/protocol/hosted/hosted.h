@@ -88,6 +88,8 @@ typedef struct dlab_hosted_host {
      * that does not hold yet. */
     int (*check_settled)(void *arg, dlab_hosted *h, int *unsettled);
     bool promises_majority; /* see engine/swarm/majority.h */
+    /* Called at the end of a run. Name the conditions that had to be true at some time and never were. */
+    int (*name_unreached)(void *arg, dlab_hosted *h, char *names, size_t size);
 } dlab_hosted_host;
 
 /* Open hosted nodes with a copy of `host`. Returns NULL and sets `err` on failure. */
@@ -180,7 +182,11 @@ typedef struct dlab_hosted_outcome {
     size_t peak_bytes;                  /* most memory that bodies, names and persisted states took at once */
     size_t subjects;                    /* number of subjects passed to dlab_hosted_agree */
     int64_t stopped_at_ns;              /* when dlab_hosted_stop ended the run, or DLAB_NEVER */
+    const struct dlab_workload_run_verdict *verdict; /* for its tallies; NULL unless it is a simulation */
 } dlab_hosted_outcome;
+
+/* The name of the tally of the requests that were sent before the faults ended. */
+#define DLAB_HOSTED_UNDER_FAULTS "request under faults"
 const dlab_hosted_outcome *dlab_hosted_outcome_of(const dlab_hosted *hosted);
 
 #endif

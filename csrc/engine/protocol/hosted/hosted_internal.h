@@ -276,6 +276,9 @@ void dlab_hosted_await_settling(dlab_hosted *hosted, dlab_world *world);
 void dlab_hosted_conclude_promises(dlab_hosted *hosted, dlab_world *world);
 void dlab_hosted_report_promises(const dlab_hosted *hosted, dlab_swarm_run *swarm);
 
+/* hosted_reach.c: make the verdict of a simulation unknown if it has reached too little. */
+int dlab_hosted_conclude_reach(dlab_hosted *hosted);
+
 /* hosted_clients.c: the step of a client. */
 int dlab_hosted_client_step(dlab_hosted *hosted, uint32_t node, hosted_node *self, const dlab_input *in,
                             dlab_outputs *out);

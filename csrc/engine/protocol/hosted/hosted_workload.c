@@ -221,6 +221,7 @@ int dlab_hosted_conclude(dlab_hosted *hosted, int broken, bool checks)
     } else if (hosted->host_invariants == 0 && hosted->agreement.first.count == 0) {
         dlab_workload_run_unknown(verdict, "Nothing was checked: there is no workload and no invariant.");
     }
+    if (hosted->run != NULL && dlab_hosted_conclude_reach(hosted)) return hosted->err.code;
     if (broken >= 0 && verdict->valid)
         (void)snprintf(verdict->why, sizeof verdict->why, "The invariant %.200s was violated.",
                        hosted->invariants[broken]);

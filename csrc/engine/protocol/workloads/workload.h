@@ -39,6 +39,14 @@ typedef struct dlab_workload_run_call {
     bool follows_up; /* set by the driver: counted as one operation with the client's previous call */
 } dlab_workload_run_call;
 
+/* How many requests of one sort were made, and how many succeeded. */
+enum { DLAB_WORKLOAD_TALLIES = 24 };
+typedef struct dlab_request_tally {
+    char name[40];
+    size_t tried, succeeded;
+    size_t enough; /* so many tries without a success leave the verdict unknown; 0: no number does */
+} dlab_request_tally;
+
 typedef struct dlab_workload_run_verdict {
     bool valid;
     bool unknown;          /* nothing is wrong, but the evidence does not suffice (no final read, say) */
@@ -47,6 +55,8 @@ typedef struct dlab_workload_run_verdict {
     const char *invariant; /* the first that is violated, one of the workload's or "well_formed"; or NULL */
     char why[DLAB_WORKLOAD_WHY]; /* one sentence, if not valid or unknown */
     dlab_cited_calls cited;      /* the requests that show the first violation */
+    dlab_request_tally tallies[DLAB_WORKLOAD_TALLIES];
+    int32_t tally_count;
     int32_t count;
     struct {
         const char *name; /* Maelstrom's key, with "-" written as "_"; a static text */
@@ -236,8 +246,11 @@ bool dlab_workload_run_until_ok(const dlab_workload_run *run, int32_t phase, int
 /* Call dlab_workload_run_unknown if some node has no successful call in FINAL. */
 void dlab_workload_run_need_final_reads(const dlab_workload_run *run, dlab_workload_run_verdict *verdict);
 
-/* Call dlab_workload_run_unknown if clients made `tries` or more requests with this f and none succeeded:
- * nodes that refuse one type of request would otherwise pass every check of it. */
+/* Add a tally to the verdict, unless it has one of this name. Call dlab_workload_run_unknown if `enough`
+ * requests were made and none succeeded: nodes that refuse one type would otherwise pass every check of it. */
+void dlab_workload_run_tally(dlab_workload_run_verdict *verdict, const char *name, size_t length,
+                             size_t tried, size_t succeeded, size_t enough);
+/* Tally the requests with this f, of which `tries` are enough. */
 enum { DLAB_WORKLOAD_FEW = 5 }; /* fewer failures may be bad luck */
 void dlab_workload_run_need_success(const dlab_workload_run *run, uint32_t function, size_t tries,
                                     dlab_workload_run_verdict *verdict);

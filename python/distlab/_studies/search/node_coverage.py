@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from distlab._base.word_lists import join_words
+from distlab._nodes.reach import Tally
 from distlab._studies.search.settings import setting_text, settings_of_a_search
 
 if TYPE_CHECKING:
@@ -34,7 +35,9 @@ class Requests(NamedTuple):
     """The core's report on the clients of a search; see dlab_searched_requests in searched.h."""
 
     words: str | None
-    by_type: dict[str, tuple[int, int]]
+    by_type: dict[
+        str, tuple[int, int, int]
+    ]  # the nodes that got one and that served one, as bits; is it a read
     final: int
     unchecked: int
     most: int
@@ -104,7 +107,7 @@ def requests_in_words(cluster: Cluster, report: Requests, clients: int) -> str:
     if report.words is None:
         return f"Up to {report.most} of your requests were sent in one schedule.{finals}"
     targets = 0
-    for sent, _ in report.by_type.values():
+    for sent, _, _ in report.by_type.values():
         targets |= sent
     if not targets:
         return "No request was sent."
@@ -129,7 +132,7 @@ def _gaps_of_a_workload(cluster: Cluster, report: Requests) -> list[str]:
     everywhere = (1 << len(cluster.nodes)) - 1
     unsent: dict[int, list[str]] = {}
     failed: dict[int, list[str]] = {}
-    for name, (sent, succeeded) in report.by_type.items():
+    for name, (sent, succeeded, _) in report.by_type.items():
         unsent.setdefault(everywhere & ~sent, []).append(name)
         failed.setdefault(sent & ~succeeded, []).append(name)
     return [
@@ -140,14 +143,19 @@ def _gaps_of_a_workload(cluster: Cluster, report: Requests) -> list[str]:
     ]
 
 
-def is_nothing_served(cluster: Cluster, outcome: dict[str, Any]) -> bool:
-    """Whether clients sent requests in a search, but got no answer that the workload could check."""
-    report = Requests(*outcome["requests"])
-    if cluster.workload is None or report.most == 0:
-        return False
+def tally_requests(report: Requests) -> list[Tally]:
+    """The requests of a search.
+
+    A small scope may not let every type succeed, such as a cas. So one read and one update are enough.
+    """
     if report.words is None:  # a list of own requests may expect nothing but errors
-        return report.answered == 0
-    return not any(succeeded for _, succeeded in report.by_type.values())
+        return [Tally("request", 1, report.answered, 1)] if report.most else []
+    served = {is_read for _, succeeded, is_read in report.by_type.values() if succeeded}
+    return [
+        Tally(name, 1, succeeded, is_read not in served)
+        for name, (sent, succeeded, is_read) in report.by_type.items()
+        if sent
+    ]
 
 
 def gaps(cluster: Cluster, report: Requests, operations: int) -> list[str]:

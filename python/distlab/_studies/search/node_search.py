@@ -14,6 +14,7 @@ from distlab._nodes import agreement, isolation, promises
 from distlab._nodes.errors import NodeError
 from distlab._nodes.invariants import name_of
 from distlab._nodes.message import described
+from distlab._nodes.reach import Reach
 from distlab._nodes.schedule_text import Story
 from distlab._nodes.search_stage import (
     CLOCK,
@@ -28,7 +29,7 @@ from distlab._nodes.trace import NodeTrace
 from distlab._studies.search import node_coverage
 from distlab._studies.search.counterexample import Evidence
 from distlab._studies.search.coverage import Coverage
-from distlab._studies.search.result import REPLAY, SAMPLE_IS_COMPLETE, ScheduleSearch
+from distlab._studies.search.result import REPLAY, ScheduleSearch
 from distlab._studies.search.settings import (
     SWARM,
     ignored_options,
@@ -318,6 +319,7 @@ def search(
     while True:  # restarts at most twice: once if nodes read clocks, once if they call `agree`
         stage = ExploredStage(cluster, names, crashes=crashes, timed=timed, compares=compares)
         invariant_names = (*invariants, agreement.INVARIANT) if compares else invariants
+        invariant_names += tuple(stage.sometimes.names)  # so that the core has the states checked
         assumptions = promises.assumptions_for_core(cluster)
         setup = (nodes, clients, invariant_names, *cluster.exam(), settle, request_count, assumptions)
         try:
@@ -327,16 +329,12 @@ def search(
             timed = True
         except StatementsNeeded:
             compares = True
+    reach = Reach()
+    reach.add(stage.list_seen(node_coverage.tally_requests(node_coverage.Requests(*outcome["requests"]))))
     if outcome["verdict"] == "yes":
         stage.confirm()
     _add_caveats(stage)
     strategy = strategy if core_options["replay"] is None else REPLAY
-    has_other_checks = bool(cluster.invariants) or compares
-    is_unchecked = not has_other_checks and node_coverage.is_nothing_served(cluster, outcome)
-    # A search that a limit has cut short is undecided anyway, and must name that limit.
-    has_finished = outcome["verdict"] == "yes" or outcome["limit"] == SAMPLE_IS_COMPLETE
-    if is_unchecked and has_finished and strategy != REPLAY and outcome["verdict"] != "no":
-        outcome |= {"verdict": "unknown", "limit": "no request was served in any schedule"}
     coverage = _coverage(stage, strategy, keywords, texts, outcome, seed)
     coverage.warn()
     scope = texts | {
@@ -344,5 +342,6 @@ def search(
     }
     seconds = time.perf_counter() - started
     result = ClusterSearch(stage, strategy, scope, outcome, seconds, coverage)
+    result._set_reach(reach.find_gap(cluster), *reach.report(cluster, {}))
     result._given = {name: keywords[name] for name in keywords if name in texts or name == "settle"}
     return result

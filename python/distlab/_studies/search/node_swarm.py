@@ -154,7 +154,7 @@ class ClusterSwarm(SwarmSearch):
         return report
 
 
-CODE = ("nodes", "invariants", "settled")  # arguments of a cluster that cannot be written as text
+CODE = ("nodes", "invariants", *promises.FUNCTIONS)  # arguments of a cluster that cannot be written as text
 
 
 def _split_settings(cluster: Cluster, keywords: dict[str, Any]) -> tuple[dict[str, Any], dict[str, Any]]:
@@ -261,7 +261,7 @@ def search(
     if schedule is None:
         memory_max, token = core_options["memory_max"], core_options["token"]
         player = Player(cluster, memory_max, token)
-        workers = Workers(cluster, limits.for_core, core_options["threads"], memory_max, token)
+        workers = Workers(cluster, limits.for_core, core_options["threads"], memory_max, token, player.reach)
         with repeatable.watching_nodes(cluster.nodes), contextlib.closing(workers):
             searched = run_swarm(player, limits, workers.fetch)
         schedule = searched["schedule"]
@@ -279,6 +279,12 @@ def search(
     outcome = None if replay is None else replay.outcome
     result = ClusterSwarm(cluster.title, cluster.title, scope, limits, searched, outcome, schedule, seconds)
     result.cluster, result.nodes = cluster, Named("node", {})
+    if searched is not None:
+        reach = player.count_last_run()
+        counts, zeros = reach.report(cluster, result.kinds)
+        # After a stuck run, a few more may have looked for a violation without being counted.
+        counts = {name: min(count, result.runs) for name, count in counts.items()}
+        result._set_reach(reach.find_gap(cluster), counts, zeros)
     if replay is None:
         result.caveats += _caveats(cluster, limits.for_core["sizes"], longest_run, result)
     else:

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import math
+from collections.abc import Mapping, Sequence
+from types import MappingProxyType
 from typing import TYPE_CHECKING, Any, overload
 
 import numpy as np
@@ -49,8 +51,12 @@ class ScheduleSearch(HasWarnings):
     ----------
     holds : bool or None
         True: no invariant is violated in any schedule of the scope. False: ``schedule`` violates
-        ``broken``. None: a limit was reached first, and ``limit`` says which.
+        ``broken``. None: a limit was reached first, or too little happened, and ``limit`` says which.
     broken, limit : str or None
+    reached : dict
+        For each condition of ``sometimes``, type of request, handler and kind of fault: the runs of a swarm in
+        which it was true, succeeded, ran or struck. Other strategies give 1 or 0, and leave out the faults.
+        For a built-in model, it has only the faults.
     target, strategy : str
     scope : dict
         Every setting that was not at its default, as text; ``ignored`` names those without effect.
@@ -126,6 +132,28 @@ class ScheduleSearch(HasWarnings):
     found_length: int
     _scene: bytes | None = None  # the recording of the schedule
     _coverage = Coverage()  # for results that were pickled without one
+
+    _reached: Mapping[str, int] = MappingProxyType({})
+    _gap = ""  # a clause on what never happened, if that leaves the search undecided
+    _zeros: Sequence[str] = ()  # sentences on what else never happened
+
+    def _set_reach(self, gap: str, counts: Mapping[str, int], zeros: Sequence[str] = ()) -> None:
+        """Record what was reached. With a `gap`, a search that found no violation is undecided.
+
+        One that is undecided already keeps its reason.
+        """
+        self._reached = counts
+        if self.holds is False or self.strategy == REPLAY:
+            return
+        self._zeros = zeros
+        if gap and self.conclusion != UNDECIDED:
+            self.holds, self._gap = None, gap
+            self.limit = f"no{gap[2:]}" if gap.startswith("No ") else gap
+
+    @property
+    def reached(self) -> dict[str, int]:
+        """How often each condition was true, request succeeded, handler ran and fault struck, zeros included."""
+        return dict(self._reached)
 
     @property
     def tried(self) -> dict[str, str]:
@@ -268,7 +296,12 @@ class ScheduleSearch(HasWarnings):
         if self.failures:
             rows += [("failures", f"{self.failures:,}, the first in schedule {self.first_failure:,}")]
         rows += [("time", units.value_text(self.seconds, {"unit": "s", "display": "s", "name": "time"}))]
-        if self.holds is None and not self.failures and self.runs > 0 and self.strategy in INDEPENDENT:
+        if (
+            self.holds is None
+            and not (self.failures or self._gap)
+            and self.runs > 0
+            and self.strategy in INDEPENDENT
+        ):
             bound = -math.expm1(math.log(0.05) / self.runs)
             rows += [("share of schedules that fail", f"below {bound:.2g} (95 %)")]
         return rows
@@ -285,7 +318,7 @@ class ScheduleSearch(HasWarnings):
         """
         if self.holds is False:
             return BROKEN
-        return UNDECIDED if self.holds is None and self._is_undecided() else NOTHING_FOUND
+        return UNDECIDED if self.holds is None and (self._gap or self._is_undecided()) else NOTHING_FOUND
 
     def _is_undecided(self) -> bool:
         """Whether a search that has neither found a violation nor proved its scope fell short of its task."""
@@ -307,12 +340,15 @@ class ScheduleSearch(HasWarnings):
     def _answer(self) -> str:
         if self.holds:
             lost = " Messages beyond in_flight were lost: a larger one may show more." if self.crowded else ""
-            return f"No invariant is violated in any schedule of this scope.{lost or PROOF}"
+            return " ".join(
+                [f"No invariant is violated in any schedule of this scope.{lost or PROOF}", *self._zeros]
+            )
         if self.holds is False:
             return f"A schedule of {len(self.schedule)} steps violates an invariant: {self.broken}."
         if self.strategy == REPLAY:
             return "This schedule violates no invariant."
-        return " ".join([f"{str(self.limit).capitalize()}.", *self._out_of_reach(), *self._next_search()])
+        reason = f"{self._gap} in any schedule." if self._gap else f"{str(self.limit).capitalize()}."
+        return " ".join([reason, *self._zeros, *self._out_of_reach(), *self._next_search()])
 
     def _next_search(self) -> list[str]:
         """The advice to try a swarm, if an exhaustive search has run into a limit and a swarm can run."""

@@ -254,6 +254,7 @@ class SwarmSearch(ScheduleSearch):
         self._cut_off: int = counts.get("cut_off", 0)
         self._replayed = replayed
         self._words: list[str] = []
+        self._reached = dict(self.kinds)
 
     @property
     def tried(self) -> dict[str, str]:
@@ -322,15 +323,18 @@ class SwarmSearch(ScheduleSearch):
         noun = "node" if list(self.sizes) == [1] else "nodes"
         sizes = f" of {join_words([str(size) for size in self.sizes])} {noun}" if self.sizes else ""
         sentences = ["The search was stopped."] if self.stopped else []
-        if 2 * self.undecided > self.runs:
+        if self._gap:
+            sentences.append(f"{self._gap} in {plural(self.runs, 'run')}.")
+        elif 2 * self.undecided > self.runs:
             sentences.append(f"Only {self.runs - self.undecided:,} of {self.runs:,} runs could be checked.")
         elif self._untested_restarts:
             runs = plural(self._untested_restarts, "run")
             sentences.append(f"No node replied to a request after its restart, in {runs} with one.")
-        sentences += [
+        passed = [
             f"No invariant was violated in {plural(self.runs, 'run')}{sizes}.",
             "Other schedules may violate one.",
         ]
+        sentences += [*self._zeros, *passed] if sentences else [*passed, *self._zeros]
         if injected := [f"{runs:,} had {KINDS[kind]}" for kind, runs in self.kinds.items() if runs]:
             sentences.append(f"Of these runs, {join_words(injected)}.")
         if missing := [KINDS[kind] for kind, runs in self.kinds.items() if not runs]:

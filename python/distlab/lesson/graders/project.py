@@ -15,6 +15,7 @@ from distlab._base.checks import short
 from distlab._nodes.cluster import Cluster
 from distlab._nodes.node import Node
 from distlab._studies.search.node_search import SERVICES
+from distlab.exercises.raft import has_leader
 from distlab.lesson._activities import walk
 from distlab.lesson._finding import Finding, Goal
 from distlab.lesson.graders.node_runs import ENDS, TOO_BUSY, check_by_swarm, run_limited
@@ -88,6 +89,7 @@ _ELECTIONS = {
     "delay": "uniform(10ms, 100ms)",
     "faults": "kind=crash, target=leader, rate=5, duration=1ms; kind=crash, node=2, rate=30, duration=1ms",
     "invariants": [one_leader_per_term],
+    "sometimes": [has_leader],
 }
 _BUSY = {"duration": 1.2, "client_pace": 200, "heal_time": 0.5, "loss": 0.02, "duplicate": 0.5}
 _SLOW = _LOG | {"duration": 3.5, "client_pace": 50}
@@ -158,8 +160,9 @@ def _grade_stage(
 
 def _cluster_source(node: type[Node], count: int, settings: JsonObject) -> str:
     """Return Python source for the cluster, as the reader would write it."""
-    words = [f"{name}={value!r}" for name, value in settings.items() if name != "invariants"]
-    words += [f"invariants=[project.{invariant.__name__}]" for invariant in settings.get("invariants", ())]
+    functions = [name for name in ("invariants", "sometimes") if name in settings]
+    words = [f"{name}={value!r}" for name, value in settings.items() if name not in functions]
+    words += [f"{name}=[project.{function.__name__}]" for name in functions for function in settings[name]]
     return f"dl.Cluster([{node.__name__}] * {count}, {', '.join(words)})"
 
 
