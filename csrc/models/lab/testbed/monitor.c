@@ -1,7 +1,6 @@
 /* What the clients of the test bed see, in all and at each site: success, latency, stale reads, lost writes
  * and outages. A request counts if it arrives in the measured time, and a reply is throughput if it comes
  * then. */
-#include "engine/protocol/hosted/store.h"
 #include "models/lab/testbed/internal.h"
 
 /* Give each site with clients a row, in the order in which the groups first name it. */
@@ -123,7 +122,7 @@ void dlab_testbed_count_request(testbed *bed, const bed_request *request)
 /* Hosted nodes do not say which writes they drop, and reads show only those that nobody has overwritten. */
 static void count_lost_writes(testbed *bed)
 {
-    if (dlab_setup_model(bed->design.fitted) == dlab_hosted_descriptor()) {
+    if (dlab_testbed_runs_nodes(bed->design.fitted)) {
         for (uint16_t row = 0; row < bed->site_count; row++) bed->sites[row].lost = NAN;
         for (uint32_t shard = 0; shard < bed->shards.count; shard++) bed->shard_rows[shard].lost = NAN;
         return;
