@@ -235,6 +235,9 @@ def _resolve(model: Model, name: str) -> Setting:
         """A blank cell inherits the policy of the parameter with its name, so that policy counts too."""
         return (f"{row}.{policy}", argument) in model._arguments or (policy, argument) in model._arguments
 
+    if model._node_services and (of_nodes := model._describe_node_setting(name)):
+        return of_nodes
+
     # Of the components db and db.storage, db.storage.nodes means the second, so the core is told of no other.
     names = (name, name.removeprefix(f"{topology(model).name}.")) if model.components else ()
     rows = filter(None, (_find_longest_row(model.components, text) for text in names))

@@ -113,7 +113,9 @@ class DesignAdapter:
     def list_columns(node_class: type) -> dict[str, str | None]:
         """Return the columns that a class's ``RESULTS`` add to its host, each with its unit."""
         declaration = find_declaration([node_class])
-        columns = (column for column in declaration.make_model().columns if column.metric in declaration.results)
+        columns = (
+            column for column in declaration.make_model().columns if column.metric in declaration.results
+        )
         units = {column.name: column.unit for column in columns}
         for name in (name for name in units if len((name + REPORTS).encode()) > COUNTER_BYTES_MAX):
             raise ValueError(f"{node_class.__name__}.RESULTS: {name} is too long for a column; shorten it")
@@ -129,14 +131,24 @@ class DesignAdapter:
 
         class_texts = policy_text.in_text(listed) or [text] * nodes
         if len(class_texts) != nodes:
-            raise ValueError(f"the design lists {plural(len(class_texts), 'node')}, but the test bed has nodes={nodes}")
+            raise ValueError(
+                f"the design lists {plural(len(class_texts), 'node')}, but the test bed has nodes={nodes}"
+            )
         held = find_code(extras) if extras else None
-        cluster: Cluster = public("Cluster")([*map(find_code, class_texts)], invariants=held and held.INVARIANTS)
+        cluster: Cluster = public("Cluster")(
+            [*map(find_code, class_texts)], invariants=held and held.INVARIANTS
+        )
         cluster.params = (held.PARAMS if held else {}) | policy_text.parse(text).arguments
         return cluster
 
     def begin(
-        self, text: str, fitted: tuple[Any, ...], key: int, name: str, joins: int, measured: tuple[float, float]
+        self,
+        text: str,
+        fitted: tuple[Any, ...],
+        key: int,
+        name: str,
+        joins: int,
+        measured: tuple[float, float],
     ) -> tuple[Guest, _core.Host, str | None, str | None]:
         """Start a run. Return its Guest and Host, and the node states to which reads and writes are routed.
 
@@ -151,7 +163,9 @@ class DesignAdapter:
             self._clusters[code] = self._make_cluster(*code)
         cluster = self._clusters[code]
         kind = disk.choose_kind(set(params.changed(model, row, pool)), values["storage"], False)
-        values = {name: value for name, value in values.items() if name not in YIELDING or name == "value_size"}
+        values = {
+            name: value for name, value in values.items() if name not in YIELDING or name == "value_size"
+        }
         if is_known := not math.isnan(measured[1]):
             values["warmup"], values["duration"] = measured
         declaration = find_declaration(cluster.nodes)
@@ -161,7 +175,12 @@ class DesignAdapter:
             self._recorded = stage.recorded if is_known else Unmeasured(declaration)
         stage.recorded = self._recorded
         states = (getattr(cluster.nodes[0], name, USUAL_STATE) for name in ("reads_go_to", "writes_go_to"))
-        return Guest(stage, name, Declaration({}) if joins else declaration), stage.host, next(states), next(states)
+        return (
+            Guest(stage, name, Declaration({}) if joins else declaration),
+            stage.host,
+            next(states),
+            next(states),
+        )
 
     def raised(self, error: Exception) -> str:
         """Return an exception's message.

@@ -9,7 +9,8 @@ import contextlib
 import difflib
 import functools
 import inspect
-from collections.abc import Callable, Container, Iterable, Iterator, Set as AbstractSet
+from collections.abc import Callable, Container, Iterable, Iterator
+from collections.abc import Set as AbstractSet
 from numbers import Real
 from types import CodeType, FunctionType
 from typing import TYPE_CHECKING
@@ -116,7 +117,9 @@ def list_reads(objects: Iterable[object]) -> set[str]:
     return mentioned(objects) if parameters.ANY_NAME in names else names
 
 
-def mentioned(objects: Iterable[object], select: Callable[[CodeType], AbstractSet[str]] | None = None) -> set[str]:
+def mentioned(
+    objects: Iterable[object], select: Callable[[CodeType], AbstractSet[str]] | None = None
+) -> set[str]:
     """Return the names in these classes and functions and in those they call, and their string constants."""
     words: set[str] = set()
     todo = list(objects)

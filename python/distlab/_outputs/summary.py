@@ -109,7 +109,7 @@ def describe_designs(sweep: Sweep, most: int = design_table.ROWS_MAX) -> list[st
 
 def _remark_on_nodes(model: Model) -> list[str]:
     """Say why `lost` is empty if a design of a test bed is a class of nodes."""
-    if not model._node_designs:
+    if not (model._node_designs and model._hosts_design):
         return []
     return ["lost is not known for a class of nodes; see stale_fraction and is_linearizable."]
 

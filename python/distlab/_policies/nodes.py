@@ -32,5 +32,13 @@ def describe_class(code: type, columns: Mapping[str, str | None]) -> PolicyClass
     reach = once(Reach, code)
     units = {name: unit for name, unit in columns.items() if unit}
     return PolicyClass(
-        name_of(code), reach.digest, NODE, code, {}, tuple(columns), units, parts=reach.parts, shared=reach.shared
+        name_of(code),
+        reach.digest,
+        NODE,
+        code,
+        {},
+        tuple(columns),
+        units,
+        parts=reach.parts,
+        shared=reach.shared,
     )

@@ -55,6 +55,11 @@ def _used_policy_texts(model: Described, rows: np.ndarray, pool: Sequence[np.nda
 def _find_class_of_nodes(parts: policy_text.Parts) -> PolicyClass:
     if node_class := class_lookup.peek(parts.name, parts.digest, NODE):
         return node_class
+    if parts.name.endswith("_cluster"):
+        raise class_lookup.UnknownPolicy(
+            f"the cluster of {parts.name.removesuffix('_cluster')} is not known here. Results store only "
+            "its name: make it again, and call dl.setup(cluster)"
+        )
     raise class_lookup.UnknownPolicy(
         f"the class {parts.name} is not known here. Results store only its name: define or import it, and "
         f"call dl.setup({parts.name})"

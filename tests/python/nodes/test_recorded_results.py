@@ -294,7 +294,7 @@ def test_each_run_of_a_swarm_ends_at_the_stop():
     assert dl.search_schedules(cluster.replace(stops=True), strategy="swarm", runs_max=20).broken is None
 
 
-def test_the_test_bed_warns_that_it_neither_keeps_results_nor_stops():
+def test_the_test_bed_keeps_results_and_warns_that_it_does_not_stop():
     class Store(dl.Node):
         RESULTS = {"writes": 0}  # noqa: RUF012
 
@@ -309,8 +309,8 @@ def test_the_test_bed_warns_that_it_neither_keeps_results_nor_stops():
     with pytest.warns(dl.DistlabWarning) as caught:
         run = dl.run("lab.testbed", model=Store, nodes=1, read_fraction=0, arrival_rate=50, duration=2)
     said = " ".join(str(warning.message) for warning in caught)
-    assert "drops what nodes record" in said and "goes on after self.stop()" in said
-    assert run["throughput"] > 0
+    assert "goes on after self.stop()" in said
+    assert run["throughput"] > 0 and run.writes == pytest.approx(run["throughput"], abs=1)
 
 
 def test_recorded_results_lead_the_tables_and_an_unchecked_run_shows_no_verdict():

@@ -101,7 +101,14 @@ def test_waiting_writes_share_an_fsync():
 
     A write needs two fsyncs. Each of the five messages that servers send for it waits for at most two.
     """
-    run = dl.run(BED, model=ABD, fsync="10ms", arrival_rate=600, read_fraction=0, **QUIET_BED)
+    run = dl.run(
+        BED,
+        model=dl.setup(ABD, storage="async"),
+        fsync="10ms",
+        arrival_rate=600,
+        read_fraction=0,
+        **QUIET_BED,
+    )
     assert run.success_ratio == 1
     assert 0.006 + 2 * 0.01 < run.write_latency_mean < 0.006 + 5 * 2 * 0.01
 

@@ -83,7 +83,11 @@ def with_settings(text: str, settings: Sequence[tuple[dotted.Setting, Array]], p
         field = setting.field
         holder = np.zeros((), [(setting.field.name, value.dtype)])
         holder[field.name] = value[0]
-        if field.name in component_model.fields:
+        if field.get("keeps_text"):  # a parameter of nodes
+            from distlab._policies.arguments import of_column
+
+            dotted_values[field.argument] = of_column(value[0].item())
+        elif field.name in component_model.fields:
             assignments[field.name] = recipe.assignment(component_model, field, holder, pool)
         elif field.type == "list":
             dotted_values[field.name] = params.list_text(value[0], pool)

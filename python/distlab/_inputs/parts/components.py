@@ -16,6 +16,7 @@ from distlab import _core
 from distlab._base.aliases import Array
 from distlab._base.checks import naming
 from distlab._base.descriptors import Field, Fields, TableSchema
+from distlab._base.node_classes import is_node_design
 from distlab._inputs import dotted
 
 Described: TypeAlias = Any  # a Model, which cannot be imported here because its module imports this one
@@ -28,16 +29,19 @@ def with_texts(model: Described, entries: Iterable[tuple[str, str, bool]], find:
     """Return the model with these components, each given as (name, setup text, whether it has callees)."""
     models: dict[str, dict[str, None]] = {}
     callers = set()
+    node_texts: dict[tuple[str, str], None] = {}
     for row, text, has_callees in entries:
         models.setdefault(row, {})[text.partition("(")[0].strip()] = None
         callers |= {row} if has_callees else set()
+        if is_node_design(text):
+            node_texts[row, text] = None
     components = []
     for row, names in models.items():
         with naming(f"service {row}"):
             components.append(
                 (row, tuple(_find_component_model(name, find) for name in names), row in callers)
             )
-    return with_components(model._alone or model, tuple(components))
+    return with_components(model._alone or model, tuple(components), tuple(node_texts))
 
 
 def _find_component_model(name: str, find: Find) -> Described:
@@ -50,12 +54,18 @@ def _find_component_model(name: str, find: Find) -> Described:
 
 
 @lru_cache(maxsize=256)
-def with_components(graph: Described, components: Components) -> Described:
-    """A copy of the graph's Model that has the settings, columns and output tables of these components."""
+def with_components(
+    graph: Described, components: Components, node_texts: tuple[tuple[str, str], ...] = ()
+) -> Described:
+    """A copy of the graph's Model that has the settings, columns and output tables of these components.
+
+    `node_texts` has the name and the setup of those that are classes of nodes.
+    """
     if not components:
         return graph
     copy = object.__new__(type(graph))
-    vars(copy).update(vars(graph), _alone=graph, _components=components)
+    vars(copy).update(vars(graph), _alone=graph, _components=components, _node_services=node_texts)
+    copy._node_designs = tuple(text for _, text in node_texts)
     copy.components = {row: models for row, models, _ in components}
     add_inner_results(copy, copy.components)
     return copy

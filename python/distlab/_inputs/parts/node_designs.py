@@ -19,7 +19,8 @@ from distlab._base.descriptors import Field
 from distlab._base.late import public
 from distlab._base.node_classes import INTERNAL, YIELDING
 from distlab._base.notices import about_own_code
-from distlab._inputs.model import find, hosted
+from distlab._inputs import dotted
+from distlab._inputs.model import Model, find, hosted
 from distlab._policies import arguments, class_lookup, reading
 from distlab._policies.nodes import describe_class, read_class
 from distlab._policies.reading import NODE
@@ -153,7 +154,7 @@ def take_own_parameters(text: str, values: Mapping[str, object]) -> tuple[str, d
 
 def describe_parameter(setting: str, texts: Sequence[str]) -> Field | None:
     """Describe a setting such as "model.batch" if the nodes of any of these designs read it."""
-    name = setting.partition(".")[2]
+    name = setting.rpartition(".")[2]
     owners = [_parts_of(text) for text in texts if is_own_parameter(text, name)]
     if not owners:
         return None
@@ -164,6 +165,13 @@ def describe_parameter(setting: str, texts: Sequence[str]) -> Field | None:
     )
     field["keeps_text"] = True
     return field
+
+
+def describe_service_setting(graph: Model, setting: str) -> dotted.Setting | None:
+    """Describe a setting such as "db.batch" if the nodes of that service read it."""
+    service = setting.rpartition(".")[0]
+    field = describe_parameter(setting, [text for row, text in graph._node_services if row == service])
+    return field and dotted.Setting((dotted.topology(graph).name,), service, field, False, hosted())
 
 
 def refuse_parameter(name: str, texts: Sequence[str]) -> None:
@@ -182,7 +190,8 @@ def split_label(text: str) -> tuple[str, list[str]]:
     parts = _parts_of(text)
     names = re.findall(r"(?:\bnode_classes=|\|)(\w+)@", text)
     assignments = [
-        f"{key}={policy_text.format_value(v, escaped=False, typed=True)}" for key, v in parts.arguments.items()
+        f"{key}={policy_text.format_value(v, escaped=False, typed=True)}"
+        for key, v in parts.arguments.items()
     ]
     counts = ", ".join(f"{names.count(name)} × {name}" for name in dict.fromkeys(names))
     return counts or parts.name, assignments

@@ -150,7 +150,9 @@ def test_an_axis_keeps_floats_and_integers_apart():
     for values in ([1.0, 2.0], [1, 2], [1, 2.5]):
         seen.clear()
         dl.sweep(BED, model=Listens, nodes=1, arrival_rate=10, reps=1, **{"model.weight": values}, **TIMES)
-        assert seen == list(map(repr, values))
+        topology = {"db": dl.Cluster([Listens])}
+        dl.sweep(GRAPH, topology=topology, arrival_rate=10, reps=1, **{"db.weight": values}, **TIMES)
+        assert seen == list(map(repr, values)) * 2
 
 
 class OwnWords(Store):
@@ -158,7 +160,9 @@ class OwnWords(Store):
 
     def on_start(self):
         super().on_start()
-        self.record("total", self.params.storage + self.params.timeout + self.params.get("retry_timeout", 100))
+        self.record(
+            "total", self.params.storage + self.params.timeout + self.params.get("retry_timeout", 100)
+        )
 
 
 class HasAttributes(Store):
