@@ -228,6 +228,6 @@ def violations(result: Any) -> list[str]:
 
 
 def _name_invariant(run: Run) -> str:
-    if "broken" not in run.model.metrics:
+    if "broken" not in run.model.metrics or run.model.name == _core.HOSTED:  # a warning names that of nodes
         return "an invariant"
     return f"its invariant {run.column('broken').choices[int(run['broken'])]}"

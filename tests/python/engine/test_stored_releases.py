@@ -94,6 +94,9 @@ def list_losses(name: str, then: Any, now: Any) -> list[str]:
     losses = [line for line in losses if not re.fullmatch(r".*/cluster_of_0_4_0.*: '' became None", line)]
     # 0.5.0 showed the default of a component's cold_start, which the graph had switched off.
     losses = [line for line in losses if line != f"{INNER_RUN}/params/cold_start: True became False"]
+    # A class of nodes had a model of its own, whose writes always shared an fsync.
+    renamed = r".*: 'nodes\.store\(node=(\S+)\)' became 'nodes\.cluster\(node_class=\1, storage=async\)'"
+    losses = [line for line in losses if not re.fullmatch(renamed, line)]
     losses = [line for line in losses if not only_gained_old_defaults(line)]
     return [line for line in losses if name.endswith(".npz") or "_sha256" not in line]
 

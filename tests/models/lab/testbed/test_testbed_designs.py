@@ -107,7 +107,7 @@ def test_processes_and_recipes_repeat_the_runs():
         ({"model": "raft"}, "consensus.raft"),
         ({"model": dl.preset("etcd", election_timeout=["1s", "2s"])}, "sweep a list of designs"),
         ({"model": 3}, "the name of a store or preset"),
-        ({"model": dl.Cluster([dl.Node] * 3)}, "takes no dl.Cluster"),
+        ({"model": dl.Cluster([dl.Node] * 3, workload="echo")}, "requests of lin-kv"),
     ],
 )
 def test_mistakes_get_a_hint(settings, message):

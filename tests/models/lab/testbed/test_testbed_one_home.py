@@ -66,7 +66,7 @@ def test_the_test_bed_says_when_the_default_storage_slows_the_nodes():
 class Ticks(Store):
     """Records at 0.1 s, 0.2 s and so on. Seven of these ticks are in the measured time."""
 
-    RESULTS = {"ticks": 0, "even": (0, 0), "at [ms]": [], "last": None}
+    RESULTS = {"ticks": 0, "even": (0, 0), "at [ms]": [], "last": None}  # noqa: RUF012
 
     def on_start(self):
         super().on_start()
@@ -156,7 +156,7 @@ def test_an_axis_keeps_floats_and_integers_apart():
 
 
 class OwnWords(Store):
-    RESULTS = {"total": 0}
+    RESULTS = {"total": 0}  # noqa: RUF012
 
     def on_start(self):
         super().on_start()
