@@ -6,8 +6,8 @@ reads it, because a large cluster has many parameters that most nodes never read
 
 from __future__ import annotations
 
+import ast
 import copy
-import dis
 import functools
 import pickle
 from collections.abc import Callable, Collection, Hashable, Iterator, Mapping, Sequence
@@ -28,15 +28,25 @@ ANY_NAME = "*"
 @functools.lru_cache(maxsize=4096)
 def list_reads(code: CodeType) -> frozenset[str]:
     """The names that a function reads from ``params``; ANY_NAME if it also uses that in another way."""
+    if "params" not in function_source.list_words(code):
+        return frozenset()
+    tree = function_source.syntax_tree(code)
+    if tree is None:
+        return frozenset([ANY_NAME])
+    parents = {child: node for node in ast.walk(tree) for child in ast.iter_child_nodes(node)}
     names = set()
-    for inner in function_source.codes(code):
-        steps = [step for step in dis.get_instructions(inner) if step.opname != "EXTENDED_ARG"]
-        for k, step in enumerate(steps[:-1]):
-            if step.argval == "params":
-                use = steps[min(k + 1 + (steps[k + 1].argval == "get"), len(steps) - 1)]
-                is_name = use.opname in ("LOAD_ATTR", "LOAD_METHOD", "LOAD_CONST") and type(use.argval) is str
-                names.add(use.argval if is_name else ANY_NAME)
-    return frozenset(names)
+    for node, parent in parents.items():
+        if isinstance(node, ast.Attribute) and node.attr == "params":
+            match parent, parents.get(parent):
+                case ast.Attribute(attr="get"), ast.Call(args=[ast.Constant(value=str(name)), *_]):
+                    names.add(name)
+                case ast.Subscript(slice=ast.Constant(value=str(name))), _:
+                    names.add(name)
+                case ast.Attribute(attr=name), _ if name != "get":
+                    names.add(name)
+                case _:
+                    names.add(ANY_NAME)
+    return frozenset(names or [ANY_NAME])
 
 
 class GivenParams:

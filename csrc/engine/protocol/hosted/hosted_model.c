@@ -61,8 +61,8 @@ static const dlab_field param_fields[] = {
     DLAB_GROUP(hosted_params, trial, trial_fields),
     DLAB_FIELD(hosted_params, sample_interval, DLAB_TIMER, .dflt = 0.1, .low = 0.01, .high = 10,
                .when = "keep = series", .doc = "Time that one row of the output table series covers."),
-    DLAB_FIELD(hosted_params, storage, .is_assumption = true, .choices = storages,
-               .group = "Disks", .label = "Storage mode",
+    DLAB_FIELD(hosted_params, storage, .is_assumption = true, .choices = storages, .group = "Disks",
+               .label = "Storage mode",
                .doc =
                    "sync: a server waits for each of its writes; async: it goes on with its next input, so "
                    "that writes share an fsync, and only its messages wait for the writes before them."),

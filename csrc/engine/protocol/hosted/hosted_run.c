@@ -327,7 +327,7 @@ static double measure_requests(const dlab_hosted *hosted)
         dlab_ratio_add(&run->metrics->success_ratio, sample->ok, 1);
         if (sample->served) dlab_histogram_record(&run->metrics->latency, sample->latency_ns);
     }
-    /* Requests that are open at the end do not count, so those that were open at the start take their place. */
+    /* Requests that are open at the end do not count. Those that were open at the start replace them. */
     return served + fmin((double)run->carried_in, followed);
 }
 

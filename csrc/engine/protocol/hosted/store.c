@@ -67,12 +67,13 @@ static void adapt_core(dlab_hosted *hosted)
 /* --- A run */
 
 /* The built-in stores commit in groups, so say when a design that has not chosen its storage loses by it. */
-static void report_waiting(const dlab_hosted *hosted)
+static void warn_of_waiting(const dlab_hosted *hosted)
 {
     const double NOTABLE_SHARE = 0.3;
     const hosted_run *run = hosted->run;
     const dlab_port *port = run->ctx->port;
-    if (run->disks == NULL || dlab_terms_has_chosen(port->demand.terms, "storage")) return;
+    if (run->disks == NULL || port->demand.terms == NULL) return;
+    if (dlab_terms_has_chosen(port->demand.terms, "storage")) return;
     uint64_t waits = 0;
     for (uint32_t server = 0; server < hosted->servers; server++)
         if (run->disks[server].waits > waits) waits = run->disks[server].waits;
@@ -83,7 +84,7 @@ static void report_waiting(const dlab_hosted *hosted)
         "storage=\"async\" its writes share one, as in the built-in stores; or say storage=\"sync\"");
 }
 
-/* Fill in the metrics, and report a disagreement. The test bed measures and checks what clients see itself. */
+/* Fill in the metrics, and report a disagreement. */
 static void conclude(dlab_hosted *hosted, const dlab_trial_metrics *measured)
 {
     const dlab_world *world = &hosted->run->trial.world;
@@ -99,10 +100,7 @@ static void conclude(dlab_hosted *hosted, const dlab_trial_metrics *measured)
     if (world->broken >= 0 && world->broken < hosted->host_invariants)
         hosted->store->design.broken = hosted->invariants[world->broken];
     hosted->store->design.broken_at = metrics->broken_at;
-    if (world->ctx->port->demand.terms != NULL) {
-        report_waiting(hosted);
-        return;
-    }
+    warn_of_waiting(hosted);
 
     metrics->invariants.broken = world->broken >= 0 ? BROKEN_INVARIANT
                                  : is_stale         ? BROKEN_WORKLOAD
@@ -116,6 +114,14 @@ static void conclude(dlab_hosted *hosted, const dlab_trial_metrics *measured)
     metrics->operations = (int64_t)(watch->succeeded + watch->given_up);
     metrics->messages = measured->messages;
     metrics->bytes = measured->bytes;
+}
+
+/* The hook `measure_from`. A cluster has no such metric, and a histogram for each shard would be large. */
+static void drop_read_latency(void *arg, dlab_world *world, int64_t from)
+{
+    (void)world;
+    (void)from;
+    ((dlab_hosted *)arg)->run->trial.watch.read_latency = NULL;
 }
 
 /* Serve the host. The clients are not those of a workload, so the trace is the only table. */
@@ -133,11 +139,9 @@ static int serve(dlab_hosted *hosted, hosted_run *run)
     run->trial.component.probe = &dlab_hosted_store_probe;
     run->trial.clients = &hosted->store->clients;
     measured->verdict_code = DLAB_VERDICT_UNKNOWN;
-    if (ctx->port->demand.terms == NULL) {
-        if (dlab_histogram_open(&measured->read_latency, &ctx->arena, &ctx->err)) return ctx->err.code;
-        measured->latency = run->metrics->latency;
-        run->trial.metrics = measured;
-    }
+    measured->latency = run->metrics->latency;
+    run->trial.metrics = measured;
+    run->trial.component.measure_from = drop_read_latency;
     if (dlab_trial_run(&run->trial, ctx) == DLAB_OK) {
         conclude(hosted, measured);
         (void)dlab_hosted_emit_trace(hosted);

@@ -1,6 +1,6 @@
-/* Hosted nodes (hosted.h) as a component (<distlab/trial.h>): a design of lab.testbed, or a service of a graph.
+/* Hosted nodes (hosted.h) as a component (<distlab/trial.h>) of lab.testbed or of a graph.
  *
- * The setup's text names the nodes' code like a policy, as in "nodes.cluster(node_class=Chain@3f2a9c01(batch=8))",
+ * A setup names the nodes' code like a policy, as in "nodes.cluster(node_class=Chain@3f2a9c01(batch=8))",
  * so sweeps store, compare and send it as they do policies. Its class has the decision "node" and no methods.
  * The class's `begin` finds a dlab_hosted_design in site->data and completes it. Its `end` reports what the
  * nodes have recorded as counters of the run, and releases the design. */

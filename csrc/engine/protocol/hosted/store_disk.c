@@ -1,8 +1,8 @@
 /* See store.h. The servers' writes: their sizes, and group commit for code that waits for its disk.
  *
- * With STORAGE_ASYNC, a server goes on with its next input while a write is under way, so the writes of many steps share an
- * fsync. Its messages and statements wait for all writes before them. So nobody can learn of a state that a
- * crash may still take back, just as if the server had waited.
+ * With STORAGE_ASYNC, a server goes on with its next input while a write is under way, so the writes of many
+ * steps share an fsync. Its messages and statements wait for all writes before them. So nobody can learn of a
+ * state that a crash may still take back, just as if the server had waited.
  *
  * A hosted server persists whole attributes, whereas a real one appends to a log. So the size of a write is
  * not that of its content. It is the size of the new values that the server has received since its last

@@ -1,6 +1,7 @@
 /* One run of the test bed: it is the host of a port (<distlab/component.h>), at which the store serves. */
 #include <distlab/faults.h>
 
+#include "engine/containers/text.h"
 #include "engine/frame/account.h"
 #include "engine/frame/setup_internal.h"
 #include "models/lab/testbed/design_results.h"
@@ -107,6 +108,7 @@ static void count_violations(testbed *bed, const dlab_setup_result *result)
     bed->metrics->violations += count;
     const dlab_field *broken = count > 0 ? dlab_layout_find(metrics, "broken", "", NULL) : NULL;
     if (broken == NULL || broken->choices == NULL) return;
+    if (dlab_has_word(bed->design.fitted->model->adapter->unmeasured, broken->name)) return;
     for (int invariant = 1; broken->choices[invariant] != NULL; invariant++)
         if (dlab_field_number(broken, result->metrics) == invariant)
             dlab_happened(bed->ctx, "model", true, "the design violated its invariant '%s'",

@@ -78,7 +78,7 @@ def with_settings(text: str, settings: Sequence[tuple[dotted.Setting, Array]], p
     """
     component_model = find(split(text)[0])
     assignments = {}
-    dotted_values = {}
+    dotted_values: dict[str, object] = {}
     for setting, value in settings:
         field = setting.field
         holder = np.zeros((), [(setting.field.name, value.dtype)])
@@ -86,7 +86,7 @@ def with_settings(text: str, settings: Sequence[tuple[dotted.Setting, Array]], p
         if field.get("keeps_text"):  # a parameter of nodes
             from distlab._policies.arguments import of_column
 
-            dotted_values[field.argument] = of_column(value[0].item())
+            dotted_values[str(field.argument)] = of_column(value[0].item())
         elif field.name in component_model.fields:
             assignments[field.name] = recipe.assignment(component_model, field, holder, pool)
         elif field.type == "list":

@@ -123,6 +123,17 @@ def describe_setting(bed: Model, name: str, find: Find) -> dotted.Setting:
     return dotted.describe_inner((DESIGN,), "", owners, name, name.partition(".")[2])
 
 
+def describe_service_setting(graph: Model, name: str, find: Find) -> dotted.Setting | None:
+    """Describe a setting such as "db.batch" if that service of a graph has nodes that read it."""
+    from distlab._inputs.parts.node_designs import describe_parameter
+
+    service = name.rpartition(".")[0]
+    field = describe_parameter(name, [text for row, text in graph._node_services if row == service])
+    if field is None:
+        return None
+    return dotted.Setting((dotted.topology(graph).name,), service, field, False, find(_core.HOSTED))
+
+
 def refuse_own_parameter(bed: Model, name: str, find: Find) -> None:
     """Raise an error with a hint if this unknown name is a parameter that a design can set."""
     if bed._node_designs:

@@ -10,17 +10,16 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Mapping, Sequence
 from contextlib import suppress
+from functools import cache
 from typing import TYPE_CHECKING, Any
 
 from distlab import _core
 from distlab._base import policy_text
 from distlab._base.checks import naming, short, suggestion, warn
-from distlab._base.descriptors import Field
+from distlab._base.descriptors import Field, describe
 from distlab._base.late import public
 from distlab._base.node_classes import INTERNAL, YIELDING
 from distlab._base.notices import about_own_code
-from distlab._inputs import dotted
-from distlab._inputs.model import Model, find, hosted
 from distlab._policies import arguments, class_lookup, reading
 from distlab._policies.nodes import describe_class, read_class
 from distlab._policies.reading import NODE
@@ -80,6 +79,11 @@ def _parts_of(text: str) -> policy_text.Parts:
     return policy_text.parse(text[_find_node(text)])
 
 
+@cache
+def _list_parameters(model: str) -> list[str]:
+    return [field.name for field in describe(model).params]
+
+
 def _list_classes(text: str) -> list[Any]:
     """Return the node classes that a design names, omitting those that are not defined in this process."""
     heads = map(policy_text.parse, dict.fromkeys(policy_text.in_text(text)))
@@ -97,7 +101,11 @@ def _list_read_names(text: str) -> Collection[str]:
 
 def _is_built_in(name: str, read_names: Collection[str]) -> bool:
     """Whether a name is a parameter of nodes.cluster, and not one for nodes that read `read_names`."""
-    return name in hosted().fields and name not in INTERNAL and not (name in YIELDING and name in read_names)
+    return (
+        name in _list_parameters(_core.HOSTED)
+        and name not in INTERNAL
+        and not (name in YIELDING and name in read_names)
+    )
 
 
 def is_own_parameter(text: str, name: str) -> bool:
@@ -140,12 +148,12 @@ def take_own_parameters(text: str, values: Mapping[str, object]) -> tuple[str, d
     for name in node_values:
         if not name.isidentifier() or name == "get" or name.startswith("_"):
             raise ValueError(f"a parameter of nodes cannot be called {name!r}")
-        if name not in read_names and name in find("lab.testbed").fields:
+        if name not in read_names and name in _list_parameters("lab.testbed"):
             raise _core.UnknownNameError(
                 f"no node reads self.params.{name}; give {name} to the test bed or the graph instead"
             )
         if name not in read_names:
-            hint = suggestion(name, [*read_names, *hosted().fields.names])
+            hint = suggestion(name, [*read_names, *_list_parameters(_core.HOSTED)])
             warn(
                 about_own_code(name, f"{name} has no effect, because no node reads self.params.{name}{hint}")
             )
@@ -165,13 +173,6 @@ def describe_parameter(setting: str, texts: Sequence[str]) -> Field | None:
     )
     field["keeps_text"] = True
     return field
-
-
-def describe_service_setting(graph: Model, setting: str) -> dotted.Setting | None:
-    """Describe a setting such as "db.batch" if the nodes of that service read it."""
-    service = setting.rpartition(".")[0]
-    field = describe_parameter(setting, [text for row, text in graph._node_services if row == service])
-    return field and dotted.Setting((dotted.topology(graph).name,), service, field, False, hosted())
 
 
 def refuse_parameter(name: str, texts: Sequence[str]) -> None:

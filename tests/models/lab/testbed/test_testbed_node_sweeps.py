@@ -49,7 +49,7 @@ class Interrupted(dl.Node):
 def test_only_the_classes_inside_a_design_of_nodes_count_as_nodes():
     assert [field.name for field in describe("nodes.cluster").params if field.decision] == ["node_class"]
     texts = [
-        b"nodes.cluster(node_class=Head@0000000a(batch=(1, 2)), node_classes=Head@0000000a()|Tail@0000000b())",
+        b"nodes.cluster(node_class=Head@0000000a(batch=(1, 2)), node_classes=Tail@0000000b())",
         b"own.model(node=Pick@0000000c(), order=Pick@0000000c()|Skip@0000000d())",
         b"nodes.cluster(node_class=Head@0000000a()); policy=Late@0000000e()",
     ]
