@@ -28,7 +28,7 @@ def claim_no_pause():
         assert abd_run.success_ratio > 0.97
         assert raft_run.unavailability > 0.1
     two = dl.faults(crash, dl.fault("crash", node=1, at="0.8s"))
-    assert dl.run("lab.testbed", model=ABD, nodes=5, **load, faults=two).latency_max < 0.02
+    assert dl.run("lab.testbed", model=designs["ABD"], nodes=5, **load, faults=two).latency_max < 0.02
 
 
 def claim_round_trips():

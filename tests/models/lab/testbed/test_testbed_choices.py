@@ -148,7 +148,7 @@ def test_a_refused_point_makes_no_difference() -> None:
 
 
 def test_a_design_that_states_nothing_makes_no_difference() -> None:
-    sweep = sweep_designs({"A": RAFT, "B": PAXOS, "mine": PrimaryBackup})
+    sweep = sweep_designs({"A": RAFT, "B": PAXOS, "mine": dl.setup(PrimaryBackup, storage="async")})
     assert label_designs(sweep)[2] == "mine (choices unstated)"
     assert label_designs(sweep.sel(model=["A", "mine"])) == ["A", "mine"]
 
