@@ -134,8 +134,9 @@ def _add_phrases(
         phrases = [(metric, _write_phrase(metric, choices[metric.name][position])) for metric in differing]
         words = [text for metric, text in phrases if text and not _is_in_label(label, model, metric, text)]
         # Without a remark, such a design would seem to have all that goes without saying.
-        if differing and all(np.isnan(designs[position]).all() for designs in choices.values()):
-            words = [NOTHING_STATED]
+        others = (designs for name, designs in choices.items() if name != "storage")  # even nodes state that
+        if differing and all(np.isnan(designs[position]).all() for designs in others):
+            words.append(f"other {NOTHING_STATED}" if words else NOTHING_STATED)
         has_choice = any(text and _is_in_label(label, model, metric, text) for metric, text in phrases)
         if differences:
             unnamed = [own for own in differences[position] if own.name not in choices]
