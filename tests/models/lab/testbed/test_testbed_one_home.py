@@ -66,7 +66,7 @@ def test_the_test_bed_says_when_the_default_storage_slows_the_nodes():
 class Ticks(Store):
     """Records at 0.1 s, 0.2 s and so on. Seven of these ticks are in the measured time."""
 
-    RESULTS = {"ticks": 0, "even": (0, 0), "at [ms]": [], "last": None}
+    RESULTS = {"ticks": 0, "even": (0, 0), "at [ms]": [], "last": None}  # noqa: RUF012
 
     def on_start(self):
         super().on_start()
@@ -150,15 +150,19 @@ def test_an_axis_keeps_floats_and_integers_apart():
     for values in ([1.0, 2.0], [1, 2], [1, 2.5]):
         seen.clear()
         dl.sweep(BED, model=Listens, nodes=1, arrival_rate=10, reps=1, **{"model.weight": values}, **TIMES)
-        assert seen == list(map(repr, values))
+        topology = {"db": dl.Cluster([Listens])}
+        dl.sweep(GRAPH, topology=topology, arrival_rate=10, reps=1, **{"db.weight": values}, **TIMES)
+        assert seen == list(map(repr, values)) * 2
 
 
 class OwnWords(Store):
-    RESULTS = {"total": 0}
+    RESULTS = {"total": 0}  # noqa: RUF012
 
     def on_start(self):
         super().on_start()
-        self.record("total", self.params.storage + self.params.timeout + self.params.get("retry_timeout", 100))
+        self.record(
+            "total", self.params.storage + self.params.timeout + self.params.get("retry_timeout", 100)
+        )
 
 
 class HasAttributes(Store):
