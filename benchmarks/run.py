@@ -32,6 +32,7 @@ import messages
 import models
 import mva
 import networks
+import node_queues
 import nodes
 import own_code_speed
 import own_models
@@ -100,6 +101,7 @@ BENCHMARKS = {
     "eviction": eviction.measure,
     "staleness": staleness.measure,
     "nodes": nodes.measure,
+    "node_queues": node_queues.measure,
     "swarm": swarm_speed.measure,
     "samples": samples.measure,
     "lessons": lessons.measure,

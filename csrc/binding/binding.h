@@ -47,7 +47,7 @@ typedef struct dlab_py_state {
     PyObject *unknown_name, *budget, *cancelled, *broken, *policy_error;  /* exceptions */
     PyObject *token, *host, *sequence, *stream;                           /* types */
     PyObject *message, *node, *stage, *tasks, *runner, *wait, *coroutine; /* types that nodes use */
-    PyObject *pool, *places;
+    PyObject *pool, *places, *tally;
     PyObject *no_wait;       /* a wait that has ended with None */
     PyObject *times;         /* {text of a time: its seconds, or its sampler} */
     PyObject *node_names;    /* a tuple of the strings in node_objects.h */

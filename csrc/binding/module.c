@@ -86,6 +86,7 @@ static int core_traverse(PyObject *module, visitproc visit, void *arg)
     Py_VISIT(state->stage);
     Py_VISIT(state->pool);
     Py_VISIT(state->places);
+    Py_VISIT(state->tally);
     Py_VISIT(state->no_wait);
     Py_VISIT(state->times);
     Py_VISIT(state->tasks);
@@ -117,6 +118,7 @@ static int core_clear(PyObject *module)
     Py_CLEAR(state->stage);
     Py_CLEAR(state->pool);
     Py_CLEAR(state->places);
+    Py_CLEAR(state->tally);
     Py_CLEAR(state->no_wait);
     Py_CLEAR(state->times);
     Py_CLEAR(state->tasks);

@@ -34,12 +34,7 @@ static int put_integer(dlab_json_out *out, PyObject *value)
         PyErr_SetString(PyExc_OverflowError, "an integer in a message has at most 64 bits");
         return -1;
     }
-    char digits[24], *const end = digits + sizeof digits, *at = end;
-    uint64_t rest = number < 0 ? 0 - (uint64_t)number : (uint64_t)number;
-    do *--at = (char)('0' + rest % 10);
-    while ((rest /= 10) != 0);
-    if (number < 0) *--at = '-';
-    (void)dlab_json_raw(out, at, (size_t)(end - at));
+    (void)dlab_json_integer(out, number);
     return 0;
 }
 

@@ -63,19 +63,26 @@ PyObject *dlab_py_handle_message(dlab_py_state *state, PyObject *node, PyObject 
 }
 
 /* The host of a node if it is that of a simulation, borrowed; otherwise NULL. */
-static PyObject *find_core_host(const dlab_py_state *state, const dlab_py_node *node)
+static PyObject *find_core_host(const dlab_py_state *state, PyObject *node)
 {
-    if (node->stage == NULL || !PyObject_TypeCheck(node->stage, (PyTypeObject *)state->stage)) return NULL;
-    PyObject *host = ((dlab_py_stage *)node->stage)->host;
+    const dlab_py_stage *stage = dlab_py_stage_of(state, node);
+    PyObject *host = stage != NULL ? stage->host : NULL;
     return host != NULL && Py_IS_TYPE(host, (PyTypeObject *)state->host) ? host : NULL;
 }
 
 /* Clocks. */
 
+static dlab_py_state *find_state(PyObject *self)
+{
+    dlab_py_node *node = (dlab_py_node *)self;
+    if (node->state == NULL) node->state = dlab_py_state_of_subclass(Py_TYPE(self));
+    return node->state;
+}
+
 static PyObject *read_clock(PyObject *self, bool is_wall)
 {
     const dlab_py_node *node = (dlab_py_node *)self;
-    dlab_py_state *state = dlab_py_state_of_subclass(Py_TYPE(self));
+    dlab_py_state *state = find_state(self);
     PyObject *name = is_wall ? DLAB_PY_NAME(state, wall) : DLAB_PY_NAME(state, now);
     if (dlab_py_is_set(node->tasks) && PyObject_TypeCheck(node->tasks, (PyTypeObject *)state->tasks) &&
         ((dlab_py_tasks *)node->tasks)->is_testing)
@@ -84,7 +91,7 @@ static PyObject *read_clock(PyObject *self, bool is_wall)
                             "until a timeout, or use sleep",
                             name);
     if (node->stage == NULL) return PyErr_Format(PyExc_AttributeError, "a node has clocks only in a cluster");
-    const dlab_hosted_input *input = is_wall ? NULL : dlab_py_input_of(state, find_core_host(state, node));
+    const dlab_hosted_input *input = is_wall ? NULL : dlab_py_input_of(state, find_core_host(state, self));
     return input != NULL ? PyFloat_FromDouble((double)input->now / 1e9) : PyObject_GetAttr(node->stage, name);
 }
 
@@ -116,7 +123,7 @@ static PyObject *node_set_timer(PyObject *self, PyTypeObject *base, PyObject *co
         return NULL;
     dlab_py_state *state = PyType_GetModuleState(base);
     PyObject *name = values[0], *after = values[1];
-    PyObject *host = find_core_host(state, (dlab_py_node *)self);
+    PyObject *host = find_core_host(state, self);
     const bool has_name = PyUnicode_CheckExact(name) && PyUnicode_GetLength(name) > 0;
     double range[2];
     const int is_read = host != NULL && has_name ? dlab_py_read_time(state, host, after, range) : 0;
@@ -148,6 +155,33 @@ static PyMethodDef node_methods[] = {
                 "A pair (least, most) means a random time between the two. A distribution, or its text "
                 "such as\n\"exponential(10ms)\", is drawn anew at each call. A timer of this name that is "
                 "already set is replaced.") },
+    { "sleep", DLAB_PY_FAST_METHOD(dlab_py_node_sleep), NODE_METHOD,
+      PyDoc_STR("sleep($self, /, time)\n--\n\n"
+                "Wait for a time, as in ``await self.sleep(\"50ms\")``. It takes any time that ``set_timer`` "
+                "takes.") },
+    { "until", DLAB_PY_FAST_METHOD(dlab_py_node_until), NODE_METHOD,
+      PyDoc_STR(
+          "until($self, /, condition, timeout=None)\n--\n\n"
+          "Wait until a function returns true, as in ``await self.until(lambda: self.is_ready)``.\n\n"
+          "The node tests it after each of its handlers and task steps, oldest waiter first, so it holds\n"
+          "when the task goes on. It must not read a clock. After ``timeout``, this raises TimeoutError.") },
+    { "call", DLAB_PY_FAST_METHOD(dlab_py_node_call), NODE_METHOD,
+      PyDoc_STR(
+          "call($self, dest, type, /, *, timeout=None, **fields)\n--\n\n"
+          "Send a request and wait for its reply, as in ``reply = await self.call(\"n0\", \"get\", "
+          "key=1)``.\n\n"
+          "The receiver answers with ``reply``. A reply of the type \"error\" is returned like any other.\n"
+          "After ``timeout``, the call raises TimeoutError. A whole body can take the place of the type.") },
+    { "record", DLAB_PY_FAST_METHOD(dlab_py_node_record), NODE_METHOD,
+      PyDoc_STR(
+          "record($self, /, name, value=1)\n--\n\n"
+          "Add a value to a result that the class declares in ``RESULTS``. A crash does not undo it.\n\n"
+          "``RESULTS = {\"resends [count]\": 0, \"round_trip [s]\": []}`` declares a sum and samples. (0, "
+          "0)\n"
+          "declares a share, to which you give True or False; ([], []) a series over time; and None the\n"
+          "latest value. All nodes add to the same results, which become columns of runs and sweeps. Like\n"
+          "the built-in metrics, they cover the time from ``warmup`` to ``duration``; only a series covers\n"
+          "the whole run.") },
     { "pool", DLAB_PY_FAST_METHOD(dlab_py_node_pool), NODE_METHOD,
       PyDoc_STR(
           "pool($self, /, name, size=1, key=None, timeout=None)\n--\n\n"

@@ -23,7 +23,7 @@ int dlab_py_node_objects_init(PyObject *module, dlab_py_state *state)
     if (state->coroutine == NULL || dlab_py_message_init(module, state) < 0 ||
         dlab_py_methods_init(module, state) < 0 || dlab_py_wait_init(module, state) < 0 ||
         dlab_py_tasks_init(module, state) < 0 || dlab_py_places_init(module, state) < 0 ||
-        dlab_py_times_init(module, state) < 0)
+        dlab_py_times_init(module, state) < 0 || dlab_py_tally_init(module, state) < 0)
         return -1;
     return dlab_py_stage_init(module, state);
 }

@@ -8,11 +8,16 @@
 
 #define DLAB_PY_SECONDS_MAX 1e7 /* of a timer, as in _nodes/times.py */
 
+/* During this many steps of a run, each coroutine notes where it was created, in case it lacks its `await`.
+ * That takes a tenth of a step, so a later error has a line only if the coroutine is dropped at once. */
+enum { DLAB_PY_STEPS_WITH_ORIGINS = 5000 };
+
 /* A node. The stage may be any object with `numbers` and `host`. */
 typedef struct dlab_py_node {
     PyObject_HEAD PyObject *stage;
-    PyObject *tasks; /* nothing until the node needs them */
-    char has_sizes;  /* whether the cluster calls the class's message_size */
+    PyObject *tasks;      /* nothing until the node needs them */
+    dlab_py_state *state; /* NULL until it is needed */
+    char has_sizes;       /* whether the cluster calls the class's message_size */
 } dlab_py_node;
 
 /* The nodes of a run. */
@@ -25,6 +30,7 @@ typedef struct dlab_py_stage {
     PyObject *message_type; /* a subclass of MessageBase */
     PyObject *strings;      /* list: the cache of names and short texts that recur in messages */
     PyObject *stepping;     /* the node whose step is under way, or NULL */
+    PyObject *tallies;      /* dict: the Tally of each result, if `record` may add to it directly */
     long long calls;        /* the steps so far */
 } dlab_py_stage;
 
@@ -126,6 +132,14 @@ static inline bool dlab_py_is_method_of(PyObject *method, PyObject *object, PyCF
            PyCFunction_GetSelf(method) == object;
 }
 
+/* The stage of a node if it is a StageBase; otherwise NULL. */
+static inline dlab_py_stage *dlab_py_stage_of(const dlab_py_state *state, PyObject *node)
+{
+    PyObject *stage = ((dlab_py_node *)node)->stage;
+    return stage != NULL && PyObject_TypeCheck(stage, (PyTypeObject *)state->stage) ? (dlab_py_stage *)stage
+                                                                                    : NULL;
+}
+
 /* The input of the step under way if this host is the core's; otherwise NULL. */
 static inline const dlab_hosted_input *dlab_py_input_of(const dlab_py_state *state, PyObject *host)
 {
@@ -182,6 +196,13 @@ PyObject *dlab_py_node_send_body(PyObject *self, PyTypeObject *base, PyObject *c
                                  PyObject *keywords);
 PyObject *dlab_py_node_reply(PyObject *self, PyTypeObject *base, PyObject *const *args, Py_ssize_t count,
                              PyObject *keywords);
+/* Raise the TypeError for a method that takes two positional arguments and fields. */
+PyObject *dlab_py_refuse_arguments(const char *method, const char *first, Py_ssize_t count);
+
+/* node_record.c: create the type Tally; and a method of NodeBase. */
+int dlab_py_tally_init(PyObject *module, dlab_py_state *state);
+PyObject *dlab_py_node_record(PyObject *self, PyTypeObject *base, PyObject *const *args, Py_ssize_t count,
+                              PyObject *keywords);
 
 /* node_methods.c: create the type NodeBase. */
 int dlab_py_methods_init(PyObject *module, dlab_py_state *state);

@@ -71,7 +71,7 @@ static PyObject *send_fields(dlab_py_state *state, PyObject *node, PyObject *des
     return code == 0 ? Py_NewRef(Py_None) : NULL;
 }
 
-static PyObject *refuse_arguments(const char *method, const char *first, Py_ssize_t count)
+PyObject *dlab_py_refuse_arguments(const char *method, const char *first, Py_ssize_t count)
 {
     return PyErr_Format(PyExc_TypeError,
                         "%s takes 2 positional arguments, not %zd, and the fields as keywords: "
@@ -82,14 +82,14 @@ static PyObject *refuse_arguments(const char *method, const char *first, Py_ssiz
 PyObject *dlab_py_node_send(PyObject *self, PyTypeObject *base, PyObject *const *args, Py_ssize_t count,
                             PyObject *keywords)
 {
-    if (count != 2) return refuse_arguments("send", "dest", count);
+    if (count != 2) return dlab_py_refuse_arguments("send", "dest", count);
     return send_fields(PyType_GetModuleState(base), self, args[0], args, keywords, NULL);
 }
 
 PyObject *dlab_py_node_reply(PyObject *self, PyTypeObject *base, PyObject *const *args, Py_ssize_t count,
                              PyObject *keywords)
 {
-    if (count != 2) return refuse_arguments("reply", "message", count);
+    if (count != 2) return dlab_py_refuse_arguments("reply", "message", count);
     dlab_py_state *state = PyType_GetModuleState(base);
     PyObject *address = PyObject_TypeCheck(args[0], (PyTypeObject *)state->message)
                             ? dlab_py_message_address(state, args[0])

@@ -90,7 +90,11 @@ static PyObject *take_step(PyObject *self, const stage_event *event)
     PyObject *node = PySequence_GetItem(stage->nodes, event->node);
     if (node == NULL) return NULL;
 
-    stage->calls++;
+    if (++stage->calls == DLAB_PY_STEPS_WITH_ORIGINS &&
+        dlab_py_discard(PyObject_CallMethod(self, "_forget_origins", NULL)) < 0) {
+        Py_DECREF(node);
+        return NULL;
+    }
     dlab_py_replace(&stage->stepping, Py_NewRef(node));
     const int code = step_node(stage, event, node);
     Py_CLEAR(stage->stepping);
@@ -144,6 +148,7 @@ static const PyMemberDef stage_members[] = {
     { "senders", T_OBJECT_EX, offsetof(dlab_py_stage, senders), 0, NULL },
     { "_message_type", T_OBJECT_EX, offsetof(dlab_py_stage, message_type), 0, NULL },
     { "_strings", T_OBJECT_EX, offsetof(dlab_py_stage, strings), 0, NULL },
+    { "_tallies", T_OBJECT, offsetof(dlab_py_stage, tallies), 0, NULL },
     { "stepping", T_OBJECT, offsetof(dlab_py_stage, stepping), 0, NULL },
     { "calls", T_LONGLONG, offsetof(dlab_py_stage, calls), 0, NULL },
     { NULL, 0, 0, 0, NULL },

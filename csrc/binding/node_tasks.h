@@ -38,6 +38,9 @@ typedef struct dlab_py_runner {
     char must_cancel, is_cancel_requested, is_done, is_held;
 } dlab_py_runner;
 
+/* The method of a node that has returned a wait, until that wait begins. */
+typedef enum dlab_py_method { DLAB_PY_BEGUN, DLAB_PY_SLEEP, DLAB_PY_UNTIL, DLAB_PY_CALL_ONE } dlab_py_method;
+
 /* What a task waits for: a timer; or replies, a condition or a place, and perhaps a timer too. */
 typedef struct dlab_py_wait {
     PyObject_HEAD PyObject *runner; /* the task that waits */
@@ -50,13 +53,22 @@ typedef struct dlab_py_wait {
     PyObject *condition;
     PyObject *places;    /* while it is in their queue */
     int64_t asked_at_ns; /* when it joined that */
+    /* These are set only if a method of a node has returned the wait. */
+    dlab_py_state *state;
+    PyObject *node;
+    PyObject *time;   /* of the sleep, or the timeout */
+    PyObject *fields; /* dict: of the request */
+    PyObject *origin; /* the code and the line that called the method, or nothing */
+    dlab_py_method method;
+
     char gathers;    /* the subclass's `receive` takes each reply; otherwise the first one ends the wait */
     bool is_awaited; /* it has been yielded, or need not be */
 } dlab_py_wait;
 
 static inline bool dlab_py_is_coroutine(const dlab_py_state *state, PyObject *object)
 {
-    return Py_IS_TYPE(object, (PyTypeObject *)state->coroutine);
+    return Py_IS_TYPE(object, (PyTypeObject *)state->coroutine) ||
+           Py_IS_TYPE(object, (PyTypeObject *)state->wait);
 }
 
 /* node_tasks.c: create the types TasksBase and Runner. */
@@ -69,8 +81,21 @@ int dlab_py_end_step(dlab_py_tasks *tasks, PyObject *result);
 /* Let a task go on in this step. The error, unless it is None, is raised in it. */
 int dlab_py_wake(dlab_py_tasks *tasks, PyObject *runner, PyObject *error);
 
-/* node_wait.c: create the type Wait. */
+/* node_awaitables.c: create the type Wait; and methods of NodeBase. */
 int dlab_py_wait_init(PyObject *module, dlab_py_state *state);
+PyObject *dlab_py_node_sleep(PyObject *self, PyTypeObject *base, PyObject *const *args, Py_ssize_t count,
+                             PyObject *keywords);
+PyObject *dlab_py_node_until(PyObject *self, PyTypeObject *base, PyObject *const *args, Py_ssize_t count,
+                             PyObject *keywords);
+PyObject *dlab_py_node_call(PyObject *self, PyTypeObject *base, PyObject *const *args, Py_ssize_t count,
+                            PyObject *keywords);
+
+/* node_wait.c: begin a wait that a method of a node has returned. */
+int dlab_py_begin_sleep(dlab_py_tasks *tasks, dlab_py_wait *wait);
+int dlab_py_begin_until(dlab_py_tasks *tasks, dlab_py_wait *wait);
+/* Let a wait ask a tuple of destinations with a dict, which this changes. The timeout may be None. */
+int dlab_py_send_requests(dlab_py_tasks *tasks, dlab_py_wait *wait, PyObject *dests, PyObject *body,
+                          PyObject *timeout);
 /* Give up all that could still end a wait, and let its task go on with the value, or the error unless None. */
 int dlab_py_end_wait(dlab_py_tasks *tasks, dlab_py_wait *wait, PyObject *value, PyObject *error);
 /* Let a wait for a condition or a place time out. If the time is 0, this raises the TimeoutError. */
@@ -78,8 +103,6 @@ int dlab_py_limit_wait(dlab_py_tasks *tasks, dlab_py_wait *wait, PyObject *subje
 /* Call a condition. Returns its truth, or -1 with an exception. */
 int dlab_py_test_condition(dlab_py_tasks *tasks, PyObject *condition);
 /* The methods of TasksBase that begin and end waits. */
-PyObject *dlab_py_tasks_sleep(PyObject *self, PyObject *time);
-PyObject *dlab_py_tasks_until(PyObject *self, PyObject *const *args, Py_ssize_t count);
 PyObject *dlab_py_tasks_fire(PyObject *self, PyObject *name);
 PyObject *dlab_py_tasks_send_requests(PyObject *self, PyObject *const *args, Py_ssize_t count);
 PyObject *dlab_py_tasks_is_reply(PyObject *self, PyObject *message);

@@ -1,4 +1,4 @@
-/* The type Wait, and how the tasks of a node begin and end a wait: its timer, requests or condition. */
+/* How the tasks of a node begin and end a wait: its timer, requests or condition. */
 #include "binding/node_tasks.h"
 
 /* Timers. A wait takes the free timer of its purpose with the lowest number. So the names stay few, and
@@ -103,17 +103,14 @@ static PyObject *name_current(const dlab_py_tasks *tasks)
     return Py_NewRef(((dlab_py_runner *)tasks->current)->name);
 }
 
-PyObject *dlab_py_tasks_sleep(PyObject *self, PyObject *time)
+int dlab_py_begin_sleep(dlab_py_tasks *tasks, dlab_py_wait *wait)
 {
-    dlab_py_tasks *tasks = (dlab_py_tasks *)self;
     double range[2];
-    PyObject *name = draw_range(tasks, time, range) == 0 ? name_current(tasks) : NULL;
-    if (name == NULL) return NULL;
+    PyObject *name = draw_range(tasks, wait->time, range) == 0 ? name_current(tasks) : NULL;
+    if (name == NULL) return -1;
     PyObject *purpose = name_purpose(tasks->sleep_purposes, DLAB_PY_NAME(tasks->state, sleep_in), name);
     Py_DECREF(name);
-    dlab_py_wait *wait = purpose != NULL ? dlab_py_allocate(tasks->state->wait) : NULL;
-    if (wait != NULL && take_timer(tasks, wait, purpose, range) < 0) Py_CLEAR(wait);
-    return (PyObject *)wait;
+    return purpose != NULL ? take_timer(tasks, wait, purpose, range) : -1;
 }
 
 /* Timeouts. */
@@ -177,25 +174,20 @@ int dlab_py_test_condition(dlab_py_tasks *tasks, PyObject *condition)
     return truth;
 }
 
-/* The arguments are a condition, and a timeout or None. */
-PyObject *dlab_py_tasks_until(PyObject *self, PyObject *const *args, Py_ssize_t count)
+int dlab_py_begin_until(dlab_py_tasks *tasks, dlab_py_wait *wait)
 {
-    dlab_py_tasks *tasks = (dlab_py_tasks *)self;
-    const int holds = dlab_py_require_count(count, 2) == 0 ? dlab_py_test_condition(tasks, args[0]) : -1;
-    if (holds != 0) return holds > 0 ? Py_NewRef(tasks->state->no_wait) : NULL;
-    dlab_py_wait *wait = dlab_py_allocate(tasks->state->wait);
-    if (wait == NULL) return NULL;
-    wait->condition = Py_NewRef(args[0]);
+    const int holds = dlab_py_test_condition(tasks, wait->condition);
+    wait->is_awaited = holds > 0;
+    if (holds != 0) return holds > 0 ? 0 : -1;
     int code = 0;
-    if (args[1] != Py_None) {
+    if (wait->time != Py_None) {
         PyObject *name = name_current(tasks);
         PyObject *subject = name != NULL ? PyUnicode_FromFormat("until in %S", name) : NULL;
-        code = subject != NULL ? dlab_py_limit_wait(tasks, wait, subject, args[1]) : -1;
+        code = subject != NULL ? dlab_py_limit_wait(tasks, wait, subject, wait->time) : -1;
         Py_XDECREF(subject);
         Py_XDECREF(name);
     }
-    if (code < 0 || PyList_Append(tasks->conditions, (PyObject *)wait) < 0) Py_CLEAR(wait);
-    return (PyObject *)wait;
+    return code < 0 ? -1 : PyList_Append(tasks->conditions, (PyObject *)wait);
 }
 
 static int forget_condition(dlab_py_tasks *tasks, dlab_py_wait *wait)
@@ -234,28 +226,33 @@ static PyObject *send_each(dlab_py_tasks *tasks, PyObject *dests, PyObject *body
     return ids;
 }
 
-/* The arguments are a new wait, a tuple of destinations, a dict that this changes, and a timeout or None. */
-PyObject *dlab_py_tasks_send_requests(PyObject *self, PyObject *const *args, Py_ssize_t count)
+int dlab_py_send_requests(dlab_py_tasks *tasks, dlab_py_wait *wait, PyObject *dests, PyObject *body,
+                          PyObject *timeout)
 {
-    dlab_py_tasks *tasks = (dlab_py_tasks *)self;
-    if (dlab_py_require_count(count, 4) < 0) return NULL;
-    PyObject *dests = args[1], *body = args[2], *timeout = args[3];
-    if (!PyTuple_CheckExact(dests) || !PyDict_CheckExact(body))
-        return PyErr_Format(PyExc_TypeError, "expected a tuple of destinations and a dict");
-    dlab_py_wait *wait = dlab_py_instance_of(tasks->state->wait, args[0]);
-    if (wait == NULL) return NULL;
-
+    if (!PyTuple_CheckExact(dests) || !PyDict_CheckExact(body)) {
+        PyErr_SetString(PyExc_TypeError, "expected a tuple of destinations and a dict");
+        return -1;
+    }
     dlab_py_replace(&wait->dests, Py_NewRef(dests));
     dlab_py_replace(&wait->type, Py_XNewRef(PyDict_GetItemWithError(body, DLAB_PY_NAME(tasks->state, type))));
     dlab_py_replace(&wait->ids, send_each(tasks, dests, body));
-    if (wait->ids == NULL) return NULL;
+    if (wait->ids == NULL) return -1;
     double range[2];
     if (timeout != Py_None &&
         (draw_range(tasks, timeout, range) < 0 ||
          start_timeout(tasks, wait, wait->type != NULL ? wait->type : Py_None, range) < 0))
-        return NULL;
+        return -1;
     for (Py_ssize_t k = 0; k < Py_SIZE(wait->ids); k++)
-        if (PyDict_SetItem(tasks->calls, dlab_py_item(wait->ids, k), args[0]) < 0) return NULL;
+        if (PyDict_SetItem(tasks->calls, dlab_py_item(wait->ids, k), (PyObject *)wait) < 0) return -1;
+    return 0;
+}
+
+PyObject *dlab_py_tasks_send_requests(PyObject *self, PyObject *const *args, Py_ssize_t count)
+{
+    dlab_py_tasks *tasks = (dlab_py_tasks *)self;
+    if (dlab_py_require_count(count, 4) < 0) return NULL;
+    dlab_py_wait *wait = dlab_py_instance_of(tasks->state->wait, args[0]);
+    if (wait == NULL || dlab_py_send_requests(tasks, wait, args[1], args[2], args[3]) < 0) return NULL;
     Py_RETURN_NONE;
 }
 
@@ -321,62 +318,4 @@ PyObject *dlab_py_tasks_deliver(PyObject *self, PyObject *message)
     else if (code == 0) code = dlab_py_end_wait(tasks, (dlab_py_wait *)wait, message, Py_None);
     Py_DECREF(wait);
     return code == 0 ? Py_NewRef(Py_None) : NULL;
-}
-
-/* The type. A wait is its own iterator: it yields itself once, and then ends. */
-
-static PySendResult wait_send(PyObject *self, PyObject *Py_UNUSED(argument), PyObject **result)
-{
-    dlab_py_wait *wait = (dlab_py_wait *)self;
-    if (wait->is_awaited) {
-        *result = wait->value != NULL ? wait->value : Py_NewRef(Py_None);
-        wait->value = NULL;
-        return PYGEN_RETURN;
-    }
-    wait->is_awaited = true;
-    *result = Py_NewRef(self);
-    return PYGEN_NEXT;
-}
-
-static PyObject *wait_next(PyObject *self)
-{
-    PyObject *result;
-    if (wait_send(self, Py_None, &result) != PYGEN_RETURN) return result;
-    if (result != Py_None) PyErr_SetObject(PyExc_StopIteration, result); /* no value is a tuple */
-    Py_DECREF(result);
-    return NULL;
-}
-
-static const PyMemberDef wait_members[] = {
-    { "runner", T_OBJECT, offsetof(dlab_py_wait, runner), READONLY, NULL },
-    { "_value", T_OBJECT, offsetof(dlab_py_wait, value), READONLY, NULL },
-    { "timer", T_OBJECT, offsetof(dlab_py_wait, timer), READONLY, NULL },
-    { "_taken_timers", T_OBJECT, offsetof(dlab_py_wait, taken_timers), READONLY, NULL },
-    { "condition", T_OBJECT, offsetof(dlab_py_wait, condition), READONLY, NULL },
-    { "places", T_OBJECT, offsetof(dlab_py_wait, places), READONLY, NULL },
-    { "gathers", T_BOOL, offsetof(dlab_py_wait, gathers), 0, NULL },
-    { "dests", T_OBJECT, offsetof(dlab_py_wait, dests), READONLY, NULL },
-    { "ids", T_OBJECT, offsetof(dlab_py_wait, ids), READONLY, NULL },
-    { "type", T_OBJECT, offsetof(dlab_py_wait, type), READONLY, NULL },
-    { NULL, 0, 0, 0, NULL },
-};
-
-DLAB_PY_DEFINE_LIFETIME(wait)
-
-int dlab_py_wait_init(PyObject *module, dlab_py_state *state)
-{
-    PyType_Slot slots[] = {
-        { Py_tp_doc, DLAB_PY_SLOT("What a task waits for.") },
-        { Py_am_await, DLAB_PY_SLOT(PyObject_SelfIter) },
-        { Py_am_send, DLAB_PY_SLOT(wait_send) },
-        { Py_tp_iter, DLAB_PY_SLOT(PyObject_SelfIter) },
-        { Py_tp_iternext, DLAB_PY_SLOT(wait_next) },
-        DLAB_PY_LIFETIME_SLOTS(wait),
-        { 0, NULL },
-    };
-    state->wait =
-        Py_XNewRef(dlab_py_add_base_type(module, "distlab._core.Wait", sizeof(dlab_py_wait), slots));
-    if (state->wait == NULL || (state->no_wait = dlab_py_allocate(state->wait)) == NULL) return -1;
-    ((dlab_py_wait *)state->no_wait)->is_awaited = true;
-    return 0;
 }

@@ -7,7 +7,7 @@ by position. Errors: ValueError (range, contradiction), TypeError (type), Unknow
 MemoryError, BudgetError, Cancelled, BrokenInvariantError; texts name value, range and nearest valid name.
 """
 
-from collections.abc import Awaitable, Hashable, Callable, Coroutine, Generator, Sequence
+from collections.abc import Mapping, Awaitable, Hashable, Callable, Coroutine, Generator, Sequence
 from typing import Any, Self, TypeAlias, final
 
 import numpy as np
@@ -15,6 +15,7 @@ from numpy.typing import NDArray
 from typing_extensions import disjoint_base
 
 from distlab._base.notices import Code
+from distlab._nodes.message import Message
 from distlab._nodes.times import TimeOrRange
 
 _SceneRequest: TypeAlias = tuple[float, float, int, str | None] | tuple[float, float, int, str | None, bool]
@@ -256,6 +257,24 @@ class NodeBase:
         self, name: str, size: int = 1, key: Hashable = None, timeout: TimeOrRange | None = None
     ) -> NodePool:
         """Hold one of ``size`` places, as in ``async with self.pool("connections", 10):``."""
+    def sleep(self, time: TimeOrRange) -> Coroutine[Any, Any, None]:
+        """Wait for a time, as in ``await self.sleep("50ms")``."""
+    def until(
+        self, condition: Callable[[], object], timeout: TimeOrRange | None = None
+    ) -> Coroutine[Any, Any, None]:
+        """Wait until a function returns true, as in ``await self.until(lambda: self.is_ready)``."""
+    def call(
+        self,
+        dest: str,
+        type: str | Mapping[str, Any],
+        /,
+        *,
+        timeout: TimeOrRange | None = None,
+        **fields: Any,
+    ) -> Coroutine[Any, Any, Message]:
+        """Send a request and wait for its reply, as in ``reply = await self.call("n0", "get", key=1)``."""
+    def record(self, name: str, value: float = 1) -> None:
+        """Add a value to a result that the class declares in ``RESULTS``."""
     def on_message(self, message: Any) -> Any:
         """Called for each message. By default, it calls ``on_TYPE(message)``; - in a type becomes _."""
     def send(self, dest: str, type: str, /, **fields: Any) -> None:
@@ -278,6 +297,7 @@ class StageBase:
     calls: int
     stepping: Any
     _message_type: type[MessageBase]
+    _tallies: dict[str, Tally] | None
     _strings: list[str | None]
     def step(self, event: int, k: int, data: Any, src: int, /) -> None: ...
 
@@ -293,9 +313,23 @@ class Wait:
     ids: tuple[int, ...]
     type: str
     gathers: bool
+    is_unstarted: bool
     def __await__(self) -> Generator[Self, None, Any]: ...
-    def __iter__(self) -> Self: ...
     def __next__(self) -> Self: ...
+    def send(self, value: None, /) -> Self: ...
+    def throw(self, error: Any, /) -> Any: ...
+    def close(self) -> None: ...
+
+@disjoint_base
+class Tally:
+    """The values of one result."""
+
+    times: list[float]
+    values: list[float]
+    total: float
+    count: int
+    def __new__(cls, kind: str, warmup: float, duration: float, /) -> Self: ...
+    def add(self, value: float, true_time: float, /) -> None: ...
 
 @final
 class Runner:
@@ -341,8 +375,6 @@ class TasksBase:
     def advance(self, runner: Runner, /) -> None: ...
     def wake(self, runner: Runner, error: BaseException | None, /) -> None: ...
     def add(self, coroutine: Coroutine[Any, Any, Any], creator: Runner | None, /) -> Runner: ...
-    def sleep(self, time: object, /) -> Wait: ...
-    def until(self, condition: Callable[[], object], timeout: object, /) -> Wait: ...
     def fire(self, name: str, /) -> object: ...
     def send_requests(
         self, wait: Wait, dests: tuple[str, ...], body: dict[str, Any], timeout: object, /

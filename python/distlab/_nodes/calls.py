@@ -1,4 +1,4 @@
-"""`Node.call` and `Node.gather`: requests whose replies a task waits for, and when there are enough."""
+"""The body of a request, and `Node.gather`: when the replies that a task waits for are enough."""
 
 from __future__ import annotations
 
@@ -62,13 +62,6 @@ def make_body(type_or_body: str | Mapping[str, Any], fields: dict[str, Any]) -> 
         return {**type_or_body, **fields}
     fields["type"] = type_or_body
     return fields
-
-
-def refuse_several(dest: object) -> None:
-    """Raise a TypeError that points to `gather` if the destination of a call is several ids."""
-    if isinstance(dest, (list, tuple, set)):
-        text = f'call takes one id such as "n0", not {short(dest)}; to ask several, use gather'
-        raise TypeError(text) from None
 
 
 async def gather(

@@ -1,26 +1,29 @@
 """Turn a coroutine that a node drops without ``await`` into an error that names the user's line.
 
-While nodes run, Python notes where each coroutine was created, and reports those that are dropped to
-isolation.py.
+Python reports each dropped coroutine to isolation.py. Early in a run, it also notes where each was created.
 """
 
 from __future__ import annotations
 
 import inspect
+import opcode
 from collections.abc import Iterable
 from types import CoroutineType, FrameType
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from distlab._base.node_error import NodeError
-from distlab._nodes.node import Node
+from distlab._core import NodeBase, Wait
 from distlab._nodes.tasks import tasks_of
+
+if TYPE_CHECKING:
+    from distlab._nodes.node import Node
 
 Place = tuple[str, int, str]  # file, line and function
 ADVICE = (
     "{}(...) was called without await, so it did nothing; write await before it in an async def, or start it "
     "with self.create_task(...)"
 )
-_WAITS = (Node.sleep.__code__, Node.call.__code__, Node.gather.__code__, Node.until.__code__)
+_POP_TOP = opcode.opmap["POP_TOP"]  # discards the result of a statement
 
 
 class ForgottenAwaitError(TypeError):
@@ -40,21 +43,28 @@ def blame_node(coroutine: Any, stepping: Node | None, dropper: FrameType | None)
     if stepping is None:
         return False
     place = coroutine.cr_origin[0] if coroutine.cr_origin else None
+    return fail_step(stepping, coroutine.__name__, place, dropper, is_own=owner is not None)
+
+
+def fail_step(node: Node, name: str, place: Place | None, dropper: FrameType | None, *, is_own: bool) -> bool:
+    """Like `blame_node`. `place` is where the coroutine was created, and `is_own` whether it has the node."""
     here = dropper and (dropper.f_code.co_filename, dropper.f_lineno, dropper.f_code.co_name)
+    if place is None and dropper is not None and dropper.f_code.co_code[dropper.f_lasti] == _POP_TOP:
+        place = here
     is_dropped_at_once = place is not None and place == here
-    tasks = tasks_of(stepping)
+    tasks = tasks_of(node)
     if tasks.has_cancelled and not is_dropped_at_once:
         return True
-    if owner is None and not is_dropped_at_once:
+    if not is_own and not is_dropped_at_once:
         return False  # the garbage collector may have come across the coroutine of somebody else
-    error = ForgottenAwaitError(ADVICE.format(coroutine.__name__))
+    error = ForgottenAwaitError(ADVICE.format(name))
     error.place = place
     tasks.fail(error)
     return True
 
 
 def _find_node(candidates: Iterable[Any]) -> Node | None:
-    return next((candidate for candidate in candidates if issubclass(type(candidate), Node)), None)
+    return next((candidate for candidate in candidates if issubclass(type(candidate), NodeBase)), None)
 
 
 def refuse_stored(node: Node) -> None:
@@ -65,15 +75,21 @@ def refuse_stored(node: Node) -> None:
     mistakes = []
     for name, value in vars(node).items():
         items = value if type(value) is list and value else [value]
-        if _is_unstarted(items[0]) and (items is not value or items[0].cr_code in _WAITS):
+        if _is_unstarted(items[0]) and (items is not value or _is_wait(items[0])):
+            mistakes.append(f"self.{name}: {ADVICE.format(items[0].__name__)}")
             for item in filter(_is_unstarted, items):
                 item.close()
-            mistakes.append(f"self.{name}: {ADVICE.format(items[0].__name__)}")
     if mistakes:
         raise NodeError(f"{type(node).__name__}: " + "\n".join(mistakes))
 
 
+def _is_wait(coroutine: Any) -> bool:
+    return type(coroutine) is Wait or coroutine.cr_code.co_qualname == "Node.gather"
+
+
 def _is_unstarted(value: object) -> bool:
+    if type(value) is Wait:
+        return value.is_unstarted
     return type(value) is CoroutineType and inspect.getcoroutinestate(value) == inspect.CORO_CREATED
 
 
@@ -89,7 +105,7 @@ def close_unstarted(frames: Iterable[FrameType]) -> None:
 def explain_use(error: BaseException) -> str:
     """Return a hint if the error comes from one ``await`` too few or too many; else ""."""
     text = str(error) if isinstance(error, (TypeError, AttributeError)) else ""
-    if "'coroutine'" in text or "type coroutine" in text:
+    if any(words in text for words in ("'coroutine'", "type coroutine", "_core.Wait", "type Wait")):
         return "An await is missing: without it, sleep, call, gather and any async def give a coroutine."
     if "_core.NodePool" in text:
         return "Enter a pool with async with, in an async def."

@@ -130,6 +130,12 @@ def _find_dropped_coroutine(report: Any) -> Any:
     return next((value for value in variables if type(value) is CoroutineType), None)
 
 
+def note_origins(is_wanted: bool) -> None:
+    """Say whether Python is to note where each coroutine is created."""
+    if _current.block is not None:
+        sys.set_coroutine_origin_tracking_depth(int(is_wanted))
+
+
 def enter(stage: SteppingStage, *, has_tasks: bool) -> None:
     """Say that the nodes of this stage take the next steps, and whether any of them is known to wait.
 

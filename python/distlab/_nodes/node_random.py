@@ -52,6 +52,8 @@ class Random(RandomOfRun):
 
     def randrange(self, start: int, stop: int | None = None, step: int = 1) -> int:
         """An integer of ``range(start, stop, step)``, or of ``range(start)``."""
+        if stop is None and step == 1 and type(start) is int and start > 0:
+            return self._choose_below(start)
         if stop is None and step != 1:
             raise TypeError("randrange() needs a stop if it has a step")
         values = range(start) if stop is None else range(start, stop, step)

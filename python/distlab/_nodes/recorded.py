@@ -14,6 +14,7 @@ from typing import Literal, NamedTuple
 
 import numpy as np
 
+from distlab import _core
 from distlab._base.checks import nearest, short
 from distlab._base.node_classes import YIELDING
 from distlab._inputs.model import Model, hosted
@@ -153,11 +154,10 @@ class Recorded:
 
     def __init__(self, declaration: Declaration, warmup: float = 0, duration: float = math.inf) -> None:
         self._declaration = declaration
-        self._warmup, self._duration = warmup, duration
-        self._totals: dict[str, float] = {}  # of a sum or a share; the latest value
-        self._counts: dict[str, int] = {}  # of a share
-        self._values: dict[str, list[float]] = {}  # of samples or a series
-        self._times: dict[str, list[float]] = {}  # of a series
+        self._tallies = {
+            name: _core.Tally(kind, warmup, duration) for name, (_, kind) in declaration.results.items()
+        }
+        self.direct_tallies = self._tallies  # `Node.record` adds plain numbers to these without `add`
 
     def check(self, name: str, value: object) -> Kind:
         """Return the kind of a result. Raise an error unless it is declared, and the value is a number."""
@@ -169,27 +169,12 @@ class Recorded:
         return declared.kind
 
     def add(self, name: str, value: float, true_time: float) -> None:
-        """Record a value at a simulated time.
-
-        A series covers the whole run. A latest value from the warm-up still holds in the measured time.
-        """
+        """Record a value at a simulated time."""
         kind = self.check(name, value)
         if not math.isfinite(value) or (kind == "samples" and value < 0):
             expected = "finite, and 0 or more" if kind == "samples" else "finite"
             raise ValueError(f"a value of {name!r} must be {expected}, not {value}")
-        if kind != "series" and true_time >= self._duration:
-            return
-        if kind not in ("series", "latest") and true_time < self._warmup:
-            return
-        if kind in ("sum", "share"):
-            self._totals[name] = self._totals.get(name, 0.0) + float(value)
-            self._counts[name] = self._counts.get(name, 0) + 1
-        elif kind == "latest":
-            self._totals[name] = float(value)
-        else:
-            self._values.setdefault(name, []).append(value)
-        if kind == "series":
-            self._times.setdefault(name, []).append(true_time)
+        self._tallies[name].add(value, true_time)
 
     def measure(self, warmup: float, duration: float) -> Recorded:
         """Return the results of the measured time, which the host of the nodes now knows."""
@@ -200,15 +185,14 @@ class Recorded:
         return {key: self._get(name, kind) for name, (key, kind) in self._declaration.results.items()}
 
     def _get(self, name: str, kind: Kind) -> Result:
+        tally = self._tallies[name]
         if kind == "sum":
-            return self._totals.get(name, 0.0)
+            return tally.total
         if kind == "latest":
-            return self._totals.get(name)
+            return tally.total if tally.count else None
         if kind == "share":
-            return self._totals.get(name, 0.0), self._counts.get(name, 0)
-        if kind == "samples":
-            return self._values.get(name, [])
-        return self._times.get(name, []), self._values.get(name, [])
+            return tally.total, tally.count
+        return tally.values if kind == "samples" else (tally.times, tally.values)
 
     def _explain_unknown(self, name: object) -> str:
         if self._declaration.problems:
@@ -224,6 +208,7 @@ class Unmeasured(Recorded):
 
     def __init__(self, declaration: Declaration) -> None:
         super().__init__(declaration, 0, 0)
+        self.direct_tallies = {}
         self._log: list[tuple[str, float, float]] = []
 
     def add(self, name: str, value: float, true_time: float) -> None:

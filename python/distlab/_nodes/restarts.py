@@ -8,11 +8,10 @@ from __future__ import annotations
 
 import functools
 from collections.abc import Callable, Coroutine, Sequence
-from types import CoroutineType
 from typing import TYPE_CHECKING, Any
 
 from distlab._nodes.early_reads import EarlyReads
-from distlab._nodes.tasks import Task, Tasks, start_handler, tasks_of
+from distlab._nodes.tasks import COROUTINES, Task, Tasks, start_handler, tasks_of
 
 if TYPE_CHECKING:
     from distlab._core import Runner
@@ -50,7 +49,7 @@ def call_on_start(node: Node, on_start: Callable[[], object]) -> object:
     """Call ``on_start``, and return its result. In a default restart, also check what it does."""
     persisted = list(node._dl_stage.sheltered)
     result = on_start()
-    if persisted and type(result) is CoroutineType:
+    if persisted and isinstance(result, COROUTINES):
         result = _start_main_loop(node, result)
     uninitialised = [name for name in persisted if name not in vars(node) and not hasattr(type(node), name)]
     if uninitialised and node._dl_tasks is not None:

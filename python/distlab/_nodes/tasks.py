@@ -25,6 +25,7 @@ from distlab._nodes.waiting_tasks import describe_wait
 if TYPE_CHECKING:
     from distlab._nodes.node import Node
 
+COROUTINES = (CoroutineType, _core.Wait)  # what an async def returns, and what sleep, until and call do
 Result = TypeVar("Result")
 Failure = tuple[str, float, BaseException]  # the name of a task, the time at which it failed, and why
 
@@ -145,7 +146,7 @@ class Tasks(_core.TasksBase):
 
     def create(self, coroutine: Coroutine[Any, Any, Result]) -> Task[Result]:
         """Return a task that begins when the running handler or task has returned or waits."""
-        if not isinstance(coroutine, Coroutine):
+        if type(coroutine) is not CoroutineType and not isinstance(coroutine, Coroutine):
             hint = "; call it, as in create_task(self.gossip())" if callable(coroutine) else ""
             raise TypeError(f"create_task needs the call of an async def, not {short(coroutine)}{hint}")
         runner = self.add(coroutine, self.current)
@@ -294,7 +295,7 @@ def start_handler(node: Node, result: object) -> Task[Any] | _Finished | None:
 
     Within a task, the result can always be awaited, since the caller cannot know which handlers are async.
     """
-    if type(result) is CoroutineType:
+    if isinstance(result, COROUTINES):
         return tasks_of(node).start(result)
     tasks = node._dl_tasks
     return None if tasks is None or tasks.current is None else _Finished()

@@ -5,11 +5,57 @@
 
 #include <distlab/chooser.h>
 
+#include "engine/base/spaced.h"
 #include "engine/containers/index.h"
 
 #define KEY_MASK ((UINT64_C(1) << 52) - 1)
 
 static size_t size_of(size_t length) { return sizeof(dlab_piece) + length + 1; }
+
+/* Most pieces are messages that live briefly, so small blocks are used again. */
+
+enum { SIZE_STEP = 32 };
+
+typedef struct dlab_spare_piece {
+    struct dlab_spare_piece *next;
+} spare_piece;
+
+/* The list of spare blocks for a piece; DLAB_PIECE_SIZES or more if it has none. Sanitizers see each free. */
+static size_t size_class(size_t length)
+{
+    return DLAB_POISONING ? DLAB_PIECE_SIZES : (size_of(length) - 1) / SIZE_STEP;
+}
+
+static dlab_piece *allocate_piece(dlab_pieces *pieces, size_t length, dlab_error *err)
+{
+    const size_t list = size_class(length);
+    if (list >= DLAB_PIECE_SIZES) return dlab_memory_realloc(pieces->memory, NULL, 0, size_of(length), err);
+    spare_piece *spare = pieces->spares[list];
+    if (spare == NULL) return dlab_memory_realloc(pieces->memory, NULL, 0, (list + 1) * SIZE_STEP, err);
+    pieces->spares[list] = spare->next;
+    return (void *)spare;
+}
+
+static void release_piece(dlab_pieces *pieces, dlab_piece *piece)
+{
+    const size_t list = size_class(piece->length);
+    if (list >= DLAB_PIECE_SIZES) {
+        dlab_memory_free(pieces->memory, piece, size_of(piece->length));
+        return;
+    }
+    const spare_piece spare = { .next = pieces->spares[list] };
+    pieces->spares[list] = memcpy(piece, &spare, sizeof spare);
+}
+
+static void free_spares(dlab_pieces *pieces)
+{
+    for (size_t list = 0; list < DLAB_PIECE_SIZES; list++)
+        while (pieces->spares[list] != NULL) {
+            spare_piece *spare = pieces->spares[list];
+            pieces->spares[list] = spare->next;
+            dlab_memory_free(pieces->memory, spare, (list + 1) * SIZE_STEP);
+        }
+}
 
 #define KEY_OF(owner, slot) ((*(slot))->key)
 #define HAS_KEY(owner, slot, wanted) ((*(slot))->key == (wanted))
@@ -50,7 +96,7 @@ dlab_piece *dlab_pieces_keep(dlab_pieces *pieces, uint32_t owner, const void *by
             memcmp(occupant->bytes, bytes, length) == 0)
             return occupant;
     }
-    dlab_piece *piece = dlab_memory_realloc(pieces->memory, NULL, 0, size_of(length), err);
+    dlab_piece *piece = allocate_piece(pieces, length, err);
     if (piece == NULL) return NULL;
     *piece = (dlab_piece){ .key = key, .length = (uint32_t)length, .owner = owner };
     memcpy(piece->bytes, bytes, length);
@@ -97,15 +143,15 @@ void dlab_pieces_sweep(dlab_pieces *pieces)
         }
         pieces->count--;
         pieces->bytes -= size_of(piece->length);
-        dlab_memory_free(pieces->memory, piece, size_of(piece->length));
+        release_piece(pieces, piece);
     }
 }
 
 void dlab_pieces_clear(dlab_pieces *pieces)
 {
     for (size_t k = 0; k < pieces->capacity; k++)
-        if (pieces->slots[k] != NULL)
-            dlab_memory_free(pieces->memory, pieces->slots[k], size_of(pieces->slots[k]->length));
+        if (pieces->slots[k] != NULL) release_piece(pieces, pieces->slots[k]);
+    free_spares(pieces);
     if (pieces->slots != NULL)
         dlab_memory_free(pieces->memory, pieces->slots, pieces->capacity * sizeof *pieces->slots);
     *pieces = (dlab_pieces){ .memory = pieces->memory };

@@ -7,7 +7,7 @@
 
 #include <distlab/memory.h>
 
-enum { DLAB_PIECE_LISTS = 4 };
+enum { DLAB_PIECE_LISTS = 4, DLAB_PIECE_SIZES = 8 };
 
 typedef struct dlab_piece {
     uint64_t key;
@@ -25,7 +25,8 @@ typedef struct dlab_pieces {
     dlab_memory *memory;
     dlab_piece **slots;
     size_t capacity, count;
-    size_t bytes, peak; /* of all pieces: now, and at most */
+    struct dlab_spare_piece *spares[DLAB_PIECE_SIZES]; /* small blocks that a sweep has freed, by size */
+    size_t bytes, peak;                                /* of all pieces: now, and at most */
 } dlab_pieces;
 
 /* The piece of these bytes, fewer than 2^32; NULL with the error set. */

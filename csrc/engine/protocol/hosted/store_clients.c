@@ -9,6 +9,8 @@ enum { REPLY_SHOWN = 120 };       /* bytes of a reply that an error message quot
 
 static bool is_read(const dlab_client *client) { return client->kind == DLAB_CLIENT_READ; }
 
+#define PUT(out, literal) dlab_json_raw(out, literal, sizeof literal - 1)
+
 /* This hook cannot return an error, so it leaves one in arg->err, where the step finds it. */
 void dlab_hosted_store_send(const void *arg, uint32_t node, const dlab_client *client, dlab_outputs *out)
 {
@@ -16,9 +18,17 @@ void dlab_hosted_store_send(const void *arg, uint32_t node, const dlab_client *c
     const int64_t value = STORE_VALUE_BASE + (uint32_t)client->value;
     (void)node;
     dlab_json_clear(&hosted->text);
-    (void)dlab_json_printf(&hosted->text, "{\"key\":%u,\"msg_id\":%u,", client->key, client->sequence);
-    if (is_read(client)) (void)dlab_json_printf(&hosted->text, "\"type\":\"read\"}");
-    else (void)dlab_json_printf(&hosted->text, "\"type\":\"write\",\"value\":%lld}", (long long)value);
+    (void)PUT(&hosted->text, "{\"key\":");
+    (void)dlab_json_integer(&hosted->text, client->key);
+    (void)PUT(&hosted->text, ",\"msg_id\":");
+    (void)dlab_json_integer(&hosted->text, client->sequence);
+    if (is_read(client)) {
+        (void)PUT(&hosted->text, ",\"type\":\"read\"}");
+    } else {
+        (void)PUT(&hosted->text, ",\"type\":\"write\",\"value\":");
+        (void)dlab_json_integer(&hosted->text, value);
+        (void)PUT(&hosted->text, "}");
+    }
     if (hosted->text.code != DLAB_OK) return;
     const dlab_piece *body = dlab_hosted_piece(hosted, 0, hosted->text.text.rows, hosted->text.text.count);
     if (body != NULL) dlab_hosted_post(hosted, out, client->server, body);
@@ -72,12 +82,16 @@ static void give_up(dlab_client *client, dlab_outputs *out)
 }
 
 /* The value that a read has returned. Anything that no client can have written becomes UINT32_MAX. */
+static uint64_t number_read(int64_t number)
+{
+    return is_written_value(number) ? (uint64_t)(number - STORE_VALUE_BASE) : UINT32_MAX;
+}
+
 static uint64_t value_read(dlab_json value)
 {
     int64_t number;
     if (dlab_json_is(value, DLAB_NODE_NIL)) return 0;
-    if (!dlab_json_int(value, &number) || !is_written_value(number)) return UINT32_MAX;
-    return (uint64_t)(number - STORE_VALUE_BASE);
+    return dlab_json_int(value, &number) ? number_read(number) : UINT32_MAX;
 }
 
 static int refuse_reply(dlab_hosted *hosted, const dlab_client *client, uint32_t server, dlab_bytes body)
@@ -88,15 +102,53 @@ static int refuse_reply(dlab_hosted *hosted, const dlab_client *client, uint32_t
                             body.at, is_read(client) ? "\"read_ok\" with a \"value\"" : "\"write_ok\"");
 }
 
+/* Skip a literal if the text goes on with it. */
+#define SKIP(at, end, literal)                                                                       \
+    ((size_t)((end) - (at)) >= sizeof literal - 1 && memcmp(at, literal, sizeof literal - 1) == 0 && \
+     ((at) += sizeof literal - 1, true))
+
+/* Read up to 18 digits. Returns -1 if there are none. */
+static int64_t read_digits(const char **at)
+{
+    const char *const first = *at;
+    int64_t number = 0;
+    for (; **at >= '0' && **at <= '9' && *at - first < 18; ++*at) number = 10 * number + (**at - '0');
+    return *at > first ? number : -1;
+}
+
+/* Recognise the usual reply without a parser: the awaited success, with no further fields. */
+static bool is_usual_reply(const dlab_client *client, dlab_bytes body, uint64_t *value)
+{
+    const char *at = body.at, *const end = at + body.length;
+    if (!client->waiting || !SKIP(at, end, "{\"in_reply_to\":") || read_digits(&at) != client->sequence)
+        return false;
+    *value = is_read(client) ? 0 : client->value;
+    if (!is_read(client)) return SKIP(at, end, ",\"type\":\"write_ok\"}");
+    if (!SKIP(at, end, ",\"type\":\"read_ok\",\"value\":")) return false;
+    if (SKIP(at, end, "null}")) return true;
+    const int64_t number = read_digits(&at);
+    *value = number_read(number);
+    return number >= 0 && SKIP(at, end, "}");
+}
+
 static int take_reply(dlab_hosted *hosted, dlab_client *client, const dlab_message *message,
                       dlab_outputs *out)
 {
     const dlab_client_rules *rules = &hosted->store->clients;
     const dlab_bytes body = dlab_hosted_bytes(hosted, payload_key(message));
+    if (DLAB_CHECK(&hosted->err, body.at != NULL)) return hosted->err.code;
+    uint64_t usual_value;
+    if (is_usual_reply(client, body, &usual_value)) {
+        const dlab_client_result usual = { .sequence = client->sequence,
+                                           .from = message->from,
+                                           .value = usual_value };
+        dlab_client_reply(rules, client, &usual, out);
+        return DLAB_OK;
+    }
+
     dlab_json reply;
     int64_t sequence;
-    if (DLAB_CHECK(&hosted->err, body.at != NULL) ||
-        dlab_json_parse(&hosted->reader, body.at, body.length, &hosted->memory, &reply, &hosted->err))
+    if (dlab_json_parse(&hosted->reader, body.at, body.length, &hosted->memory, &reply, &hosted->err))
         return hosted->err.code;
     if (!dlab_json_int(dlab_json_get(reply, "in_reply_to"), &sequence) || sequence != (uint32_t)sequence)
         return dlab_hosted_fail(hosted, DLAB_EINVAL,

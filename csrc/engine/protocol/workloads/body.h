@@ -76,6 +76,16 @@ static inline int dlab_json_raw(dlab_json_out *out, const char *text, size_t len
 __attribute__((format(printf, 2, 3))) int dlab_json_printf(dlab_json_out *out, const char *format, ...);
 int dlab_json_string(dlab_json_out *out, const char *text, size_t length);
 
+static inline int dlab_json_integer(dlab_json_out *out, int64_t number)
+{
+    char digits[24], *const end = digits + sizeof digits, *at = end;
+    uint64_t rest = number < 0 ? 0 - (uint64_t)number : (uint64_t)number;
+    do *--at = (char)('0' + rest % 10);
+    while ((rest /= 10) != 0);
+    if (number < 0) *--at = '-';
+    return dlab_json_raw(out, at, (size_t)(end - at));
+}
+
 /* Append a real number; one that is not finite is NaN, Infinity or -Infinity. */
 int dlab_json_real(dlab_json_out *out, double real);
 
