@@ -11,7 +11,7 @@ import time
 from collections.abc import Callable, Generator
 from functools import partial
 from types import ModuleType
-from typing import TYPE_CHECKING, ClassVar
+from typing import TYPE_CHECKING, Any, ClassVar
 
 from harness import not_measured, paired, show
 
@@ -20,9 +20,15 @@ import distlab as dl
 if TYPE_CHECKING:
     from simpy import Event
 
-RATE, DURATION, ROUNDS = 120, 500, 5
+RATE, DURATION, ROUNDS = 120, 500, 7
 KEYS = 20
-LOAD = {"arrival_rate": RATE, "read_fraction": 1, "delay": 0, "processing": None, "duration": DURATION}
+LOAD: dict[str, Any] = {
+    "arrival_rate": RATE,
+    "read_fraction": 1,
+    "delay": 0,
+    "processing": None,
+    "duration": DURATION,
+}
 
 
 class Api(dl.Node):
@@ -148,5 +154,11 @@ def measure() -> None:
     ):
         latencies: list[float] = []
         timings = [partial(time_request, simulate, latencies) for simulate in (partial(theirs, simpy), ours)]
-        show(f"{name} in SimPy / as dl.Nodes", paired(*timings, ROUNDS), ">= 5", "µs a request", 1e6)
+        show(
+            f"{name} in SimPy / as dl.Nodes",
+            paired(timings[0], timings[1], ROUNDS),
+            ">= 5",
+            "µs a request",
+            1e6,
+        )
         print(f"  mean latency {latencies[-2] * 1e3:.1f} against {latencies[-1] * 1e3:.1f} ms")

@@ -46,6 +46,10 @@ static inline bool dlab_py_is_scalar(PyObject *value)
 
 /* node_body.c: append a body, which must have a "type", as canonical JSON; -1 with an exception. */
 int dlab_py_json(dlab_json_out *out, PyObject *value);
+/* The same for a body that has no dict: its type, `in_reply_to` unless NULL, and the values of the keywords.
+ * Returns 1 if it is written, and 0, without an exception, for any body that is invalid or unusual. */
+int dlab_py_json_fields(dlab_json_out *out, PyObject *type, PyObject *in_reply_to, PyObject *keywords,
+                        PyObject *const *values);
 
 extern PyMethodDef dlab_py_copy_methods[], dlab_py_changes_methods[], dlab_py_node_methods[];
 

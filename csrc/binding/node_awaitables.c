@@ -26,9 +26,7 @@ static dlab_py_wait *new_wait(PyTypeObject *base, PyObject *node, dlab_py_method
     wait->node = Py_NewRef(node);
     wait->time = Py_NewRef(time != NULL ? time : Py_None);
     const dlab_py_stage *stage = dlab_py_stage_of(state, node);
-    if ((stage == NULL || stage->calls < DLAB_PY_STEPS_WITH_ORIGINS) &&
-        (wait->origin = find_origin()) == NULL)
-        Py_CLEAR(wait);
+    if ((stage == NULL || !stage->forgets_origins) && (wait->origin = find_origin()) == NULL) Py_CLEAR(wait);
     else wait->method = method;
     return wait;
 }

@@ -104,6 +104,20 @@ static int require_message_type(const body_member *members, Py_ssize_t count)
     return -1;
 }
 
+static int put_members(dlab_json_out *out, const body_member *members, Py_ssize_t count, int depth)
+{
+    int result = 0;
+    (void)dlab_json_raw(out, "{", 1);
+    for (Py_ssize_t k = 0; result == 0 && k < count; k++) {
+        if (k > 0) (void)dlab_json_raw(out, ",", 1);
+        (void)dlab_json_string(out, members[k].name, members[k].length);
+        (void)dlab_json_raw(out, ":", 1);
+        result = put_value(out, members[k].value, depth + 1);
+    }
+    (void)dlab_json_raw(out, "}", 1);
+    return result;
+}
+
 static int put_object(dlab_json_out *out, PyObject *dict, int depth)
 {
     const Py_ssize_t count = PyDict_Size(dict);
@@ -115,14 +129,7 @@ static int put_object(dlab_json_out *out, PyObject *dict, int depth)
     }
     int result = list_members(dict, members, count);
     if (result == 0 && depth == 0) result = require_message_type(members, count);
-    (void)dlab_json_raw(out, "{", 1);
-    for (Py_ssize_t k = 0; result == 0 && k < count; k++) {
-        if (k > 0) (void)dlab_json_raw(out, ",", 1);
-        (void)dlab_json_string(out, members[k].name, members[k].length);
-        (void)dlab_json_raw(out, ":", 1);
-        result = put_value(out, members[k].value, depth + 1);
-    }
-    (void)dlab_json_raw(out, "}", 1);
+    if (result == 0) result = put_members(out, members, count, depth);
     if (members != few) PyMem_Free(members);
     return result;
 }
@@ -155,4 +162,31 @@ int dlab_py_json(dlab_json_out *out, PyObject *value)
     if (out->code == DLAB_OK) return 0;
     PyErr_NoMemory();
     return -1;
+}
+
+int dlab_py_json_fields(dlab_json_out *out, PyObject *type, PyObject *in_reply_to, PyObject *keywords,
+                        PyObject *const *values)
+{
+    const Py_ssize_t named = keywords != NULL ? Py_SIZE(keywords) : 0;
+    if (named + 2 > FEW_MEMBERS || !PyUnicode_CheckExact(type)) return 0;
+    body_member members[FEW_MEMBERS];
+    Py_ssize_t count = 0;
+    if (in_reply_to != NULL)
+        members[count++] = (body_member){ "in_reply_to", sizeof "in_reply_to" - 1, in_reply_to };
+    members[count++] = (body_member){ "type", sizeof "type" - 1, type };
+
+    bool is_usual = true;
+    for (Py_ssize_t k = 0; is_usual && k < named; k++, count++) {
+        PyObject *key = dlab_py_item(keywords, k);
+        Py_ssize_t length = 0;
+        const char *name = PyUnicode_CheckExact(key) ? PyUnicode_AsUTF8AndSize(key, &length) : NULL;
+        const body_member member = { name, (size_t)length, values[k] };
+        is_usual = name != NULL;
+        if (is_usual) DLAB_INSERT_SORTED(members, count, member, other, compare_members(&other, &member) > 0);
+    }
+    for (Py_ssize_t k = 1; is_usual && k < count; k++)
+        is_usual = compare_members(&members[k - 1], &members[k]) != 0;
+    if (is_usual && put_members(out, members, count, 0) == 0 && out->code == DLAB_OK) return 1;
+    PyErr_Clear();
+    return 0;
 }

@@ -5,7 +5,12 @@
 /* The handler of a message. The node's `_dl_find_handler` deals with a new type and a missing handler. */
 static PyObject *find_handler(dlab_py_state *state, PyObject *node, PyObject *message)
 {
-    PyObject *type = PyObject_GetItem(message, DLAB_PY_NAME(state, type));
+    PyObject *body =
+        PyObject_TypeCheck(message, (PyTypeObject *)state->message) ? dlab_py_message_body(message) : NULL;
+    PyObject *type = body != NULL && PyDict_CheckExact(body)
+                         ? Py_XNewRef(PyDict_GetItemWithError(body, DLAB_PY_NAME(state, type)))
+                         : NULL;
+    if (type == NULL && !PyErr_Occurred()) type = PyObject_GetItem(message, DLAB_PY_NAME(state, type));
     PyObject *name = type != NULL ? PyDict_GetItemWithError(state->handler_names, type) : NULL;
     Py_XDECREF(type);
     if (name == NULL && PyErr_Occurred()) return NULL;

@@ -77,12 +77,6 @@ PyObject *dlab_py_take_exception(void)
     return error;
 }
 
-void *dlab_py_instance_of(PyObject *type, PyObject *object)
-{
-    if (object != NULL && PyObject_TypeCheck(object, (PyTypeObject *)type)) return object;
-    return PyErr_Format(PyExc_TypeError, "expected an instance of %R", type);
-}
-
 int dlab_py_require_count(Py_ssize_t count, Py_ssize_t wanted)
 {
     if (count == wanted) return 0;
@@ -90,7 +84,7 @@ int dlab_py_require_count(Py_ssize_t count, Py_ssize_t wanted)
     return -1;
 }
 
-int dlab_py_bind_optional(const char *usage, const char *const *names, Py_ssize_t required,
+int dlab_py_bind_keywords(const char *usage, const char *const *names, Py_ssize_t required,
                           PyObject *const *args, Py_ssize_t count, PyObject *keywords, PyObject **values)
 {
     const Py_ssize_t named = keywords != NULL ? Py_SIZE(keywords) : 0;
@@ -107,10 +101,4 @@ int dlab_py_bind_optional(const char *usage, const char *const *names, Py_ssize_
     if (is_complete && bound == count + named) return 0;
     PyErr_Format(PyExc_TypeError, "the arguments do not fit %s", usage);
     return -1;
-}
-
-int dlab_py_bind_arguments(const char *usage, const char *const *names, PyObject *const *args,
-                           Py_ssize_t count, PyObject *keywords, PyObject **values)
-{
-    return dlab_py_bind_optional(usage, names, PY_SSIZE_T_MAX, args, count, keywords, values);
 }

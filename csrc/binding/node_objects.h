@@ -9,7 +9,7 @@
 #define DLAB_PY_SECONDS_MAX 1e7 /* of a timer, as in _nodes/times.py */
 
 /* During this many steps of a run, each coroutine notes where it was created, in case it lacks its `await`.
- * That takes a tenth of a step, so a later error has a line only if the coroutine is dropped at once. */
+ * That takes a tenth of a step, so a later error has the line that drops it. */
 enum { DLAB_PY_STEPS_WITH_ORIGINS = 5000 };
 
 /* A node. The stage may be any object with `numbers` and `host`. */
@@ -31,7 +31,8 @@ typedef struct dlab_py_stage {
     PyObject *strings;      /* list: the cache of names and short texts that recur in messages */
     PyObject *stepping;     /* the node whose step is under way, or NULL */
     PyObject *tallies;      /* dict: the Tally of each result, if `record` may add to it directly */
-    long long calls;        /* the steps so far */
+    char forgets_origins;
+    long long calls; /* the steps so far */
 } dlab_py_stage;
 
 /* The strings that are needed in every step. They are interned once, in `state->node_names`. */
@@ -160,16 +161,38 @@ dlab_py_state *dlab_py_state_of_subclass(PyTypeObject *type);
 /* Take the exception that is set, with its traceback. */
 PyObject *dlab_py_take_exception(void);
 /* Return the object if it is an instance of this type; otherwise NULL with a TypeError. */
-void *dlab_py_instance_of(PyObject *type, PyObject *object);
+static inline void *dlab_py_instance_of(PyObject *type, PyObject *object)
+{
+    if (object != NULL && PyObject_TypeCheck(object, (PyTypeObject *)type)) return object;
+    return PyErr_Format(PyExc_TypeError, "expected an instance of %R", type);
+}
+
 /* Return -1 with a TypeError unless a method has got this many arguments. */
 int dlab_py_require_count(Py_ssize_t count, Py_ssize_t wanted);
-/* Put the arguments of a method into `values`, in the order of `names`, which ends with NULL. All are
- * required, and may be keywords. Returns -1 with a TypeError that shows the usage. */
-int dlab_py_bind_arguments(const char *usage, const char *const *names, PyObject *const *args,
-                           Py_ssize_t count, PyObject *keywords, PyObject **values);
-/* Likewise, but only the first `required` are required. The value of another may be NULL. */
-int dlab_py_bind_optional(const char *usage, const char *const *names, Py_ssize_t required,
+/* Put the arguments of a method into `values`, in the order of `names`, which ends with NULL. Any may be a
+ * keyword. The first `required` must be there, and another may become NULL. Returns -1 with a TypeError that shows the usage. */
+int dlab_py_bind_keywords(const char *usage, const char *const *names, Py_ssize_t required,
                           PyObject *const *args, Py_ssize_t count, PyObject *keywords, PyObject **values);
+
+/* The same, but faster if there are no keywords. */
+static inline int dlab_py_bind_optional(const char *usage, const char *const *names, Py_ssize_t required,
+                                        PyObject *const *args, Py_ssize_t count, PyObject *keywords,
+                                        PyObject **values)
+{
+    Py_ssize_t total = 0;
+    while (names[total] != NULL) total++;
+    if (keywords != NULL || count > total || (count < required && count < total))
+        return dlab_py_bind_keywords(usage, names, required, args, count, keywords, values);
+    for (Py_ssize_t k = 0; k < total; k++) values[k] = k < count ? args[k] : NULL;
+    return 0;
+}
+
+/* The same if all are required. */
+static inline int dlab_py_bind_arguments(const char *usage, const char *const *names, PyObject *const *args,
+                                         Py_ssize_t count, PyObject *keywords, PyObject **values)
+{
+    return dlab_py_bind_optional(usage, names, PY_SSIZE_T_MAX, args, count, keywords, values);
+}
 
 /* node_times.c: create the dict TIMES. */
 int dlab_py_times_init(PyObject *module, dlab_py_state *state);

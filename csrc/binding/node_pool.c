@@ -157,6 +157,14 @@ static int create_places(pool_request *pool)
 
 /* The type NodePool. */
 
+/* Most tasks get a place at once, so one wait that has ended serves them all, unless somebody has kept it. */
+static dlab_py_wait *take_spare_wait(dlab_py_tasks *tasks)
+{
+    if (tasks->spare_wait == NULL || Py_REFCNT(tasks->spare_wait) > 1)
+        dlab_py_replace(&tasks->spare_wait, dlab_py_allocate(tasks->state->wait));
+    return (dlab_py_wait *)Py_XNewRef(tasks->spare_wait);
+}
+
 static PyObject *pool_enter(PyObject *self, PyObject *Py_UNUSED(ignored))
 {
     pool_request *pool = (pool_request *)self;
@@ -167,13 +175,14 @@ static PyObject *pool_enter(PyObject *self, PyObject *Py_UNUSED(ignored))
         return PyErr_Format(PyExc_ValueError,
                             "the pool %R has size=%zd, not %zd; give the same size wherever you enter it",
                             pool->name, places->size, pool->size);
-    dlab_py_wait *wait = dlab_py_allocate(tasks->state->wait);
+    const bool is_free = places->busy < places->size && !tasks->has_ended;
+    dlab_py_wait *wait = is_free ? take_spare_wait(tasks) : dlab_py_allocate(tasks->state->wait);
     if (wait == NULL) return NULL;
-    wait->value = Py_NewRef(self);
+    dlab_py_replace(&wait->value, Py_NewRef(self));
     const dlab_hosted_input *input = dlab_py_input_of(tasks->state, tasks->host);
     if (input != NULL) wait->asked_at_ns = input->true_time;
     if (tasks->has_ended) return (PyObject *)wait; /* it waits for good */
-    if (places->busy < places->size) {
+    if (is_free) {
         count_busy(tasks, places, 1);
         count_wait(tasks, places, wait, true);
         wait->is_awaited = true;

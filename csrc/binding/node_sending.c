@@ -54,11 +54,40 @@ PyObject *dlab_py_node_send_body(PyObject *self, PyTypeObject *base, PyObject *c
                                values[1]);
 }
 
+/* Send without a dict if no code of the user would see it. Returns 1 if the message is sent, 0 if it has to
+ * take the long way, and -1 with an exception. The arguments are those of `send_fields`. */
+static int send_directly(dlab_py_state *state, PyObject *node, PyObject *dest, PyObject *const *args,
+                         PyObject *keywords, PyObject *in_reply_to)
+{
+    const dlab_py_stage *stage = dlab_py_stage_of(state, node);
+    if (stage == NULL || ((dlab_py_node *)node)->has_sizes || !PyUnicode_CheckExact(dest)) return 0;
+    PyObject *method = PyObject_GetAttr(node, DLAB_PY_NAME(state, send_body));
+    if (method == NULL) return -1;
+    const bool is_own = dlab_py_is_method_of(method, node, DLAB_PY_FAST_METHOD(dlab_py_node_send_body));
+    Py_DECREF(method);
+    stage = is_own ? dlab_py_stage_of(state, node) : NULL;
+    if (stage == NULL || stage->numbers == NULL || dlab_py_input_of(state, stage->host) == NULL) return 0;
+
+    dlab_py_host *host = (dlab_py_host *)stage->host;
+    PyObject *number = PyDict_GetItem(stage->numbers, dest);
+    if (number == NULL || !PyLong_CheckExact(number)) return 0;
+    dlab_json_clear(&host->body);
+    if (!dlab_py_json_fields(&host->body, args[1], dlab_py_is_set(in_reply_to) ? in_reply_to : NULL, keywords,
+                             args + 2))
+        return 0;
+    const uint32_t to = (uint32_t)PyLong_AsUnsignedLongMask(number);
+    if (dlab_hosted_send(host->hosted, to, host->body.text.rows, host->body.text.count) == DLAB_OK) return 1;
+    (void)dlab_py_raise(state, dlab_hosted_error(host->hosted));
+    return -1;
+}
+
 /* Send the body that has these keywords as its fields. `args` are the receiver or the message, the type, and
  * the values of the fields. `in_reply_to` may be NULL. */
 static PyObject *send_fields(dlab_py_state *state, PyObject *node, PyObject *dest, PyObject *const *args,
                              PyObject *keywords, PyObject *in_reply_to)
 {
+    const int is_sent = send_directly(state, node, dest, args, keywords, in_reply_to);
+    if (is_sent != 0) return is_sent > 0 ? Py_NewRef(Py_None) : NULL;
     PyObject *body = PyDict_New();
     int code = body != NULL ? 0 : -1;
     for (Py_ssize_t k = 0; code == 0 && keywords != NULL && k < Py_SIZE(keywords); k++)

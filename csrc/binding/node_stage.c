@@ -150,6 +150,7 @@ static const PyMemberDef stage_members[] = {
     { "_strings", T_OBJECT_EX, offsetof(dlab_py_stage, strings), 0, NULL },
     { "_tallies", T_OBJECT, offsetof(dlab_py_stage, tallies), 0, NULL },
     { "stepping", T_OBJECT, offsetof(dlab_py_stage, stepping), 0, NULL },
+    { "_forgets_origins", T_BOOL, offsetof(dlab_py_stage, forgets_origins), 0, NULL },
     { "calls", T_LONGLONG, offsetof(dlab_py_stage, calls), 0, NULL },
     { NULL, 0, 0, 0, NULL },
 };

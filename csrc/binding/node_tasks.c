@@ -248,6 +248,7 @@ static const PyMemberDef tasks_members[] = {
     { "pools", T_OBJECT, offsetof(dlab_py_tasks, pools), READONLY, NULL },
     { "_sleep_purposes", T_OBJECT, offsetof(dlab_py_tasks, sleep_purposes), READONLY, NULL },
     { "_timeout_purposes", T_OBJECT, offsetof(dlab_py_tasks, timeout_purposes), READONLY, NULL },
+    { "_spare_wait", T_OBJECT, offsetof(dlab_py_tasks, spare_wait), READONLY, NULL },
     { "has_ended", T_BOOL, offsetof(dlab_py_tasks, has_ended), 0, NULL },
     { "is_enclosed", T_BOOL, offsetof(dlab_py_tasks, is_enclosed), 0, NULL },
     { "first_id", T_LONGLONG, offsetof(dlab_py_tasks, first_id), 0, NULL },

@@ -18,6 +18,7 @@ typedef struct dlab_py_tasks {
     PyObject *conditions; /* list: the waits for a condition, oldest first */
     PyObject *pools;      /* dict: for each name, a dict of the Places for each key */
     PyObject *sleep_purposes, *timeout_purposes; /* dicts: for a task's name, and for what may time out */
+    PyObject *spare_wait;                        /* see node_pool.c */
     char has_ended;
     char is_enclosed; /* replies and timers first pass through the node's handlers; see _nodes/enclosing.py */
     bool is_testing;  /* a condition is being called */

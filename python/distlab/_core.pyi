@@ -298,6 +298,7 @@ class StageBase:
     stepping: Any
     _message_type: type[MessageBase]
     _tallies: dict[str, Tally] | None
+    _forgets_origins: bool
     _strings: list[str | None]
     def step(self, event: int, k: int, data: Any, src: int, /) -> None: ...
 

@@ -171,6 +171,9 @@ class TwinStage:
     def expect_tasks(self) -> None:
         """Do nothing: each call of a twin that waits is isolated anew."""
 
+    def expect_cancellations(self) -> None:
+        """Do nothing: a twin always notes where its coroutines are created."""
+
     def _act(self, name: str, *args: object) -> object:
         return self.link.ask("host", name, packed(args))
 

@@ -24,6 +24,7 @@ from distlab._nodes.recorded import Declaration, Recorded, Unmeasured, find_decl
 from distlab._nodes.run import NodeCode, check_final_states
 from distlab._nodes.stage import Stage
 from distlab._nodes.trace import NodeTrace, resolve_bodies
+from distlab._nodes.waiting_tasks import describe_waiting
 from distlab._outputs.block import run_block
 from distlab._outputs.job import job_of_row
 from distlab._policies.reading import COUNTER_BYTES_MAX, NODE
@@ -80,6 +81,10 @@ class Guest:
         counters = [(column.name, float(values[column.name])) for column in columns]
         counters += [(column.name + REPORTS, 1) for column in columns if results[column.metric].kind != "sum"]
         return self.stage.why, counters
+
+    def describe_waiting(self) -> str:
+        """Return a sentence on the tasks that wait without a timeout, or "" if there are none."""
+        return describe_waiting(self.stage.nodes)
 
     def leave(self) -> None:
         """The host's run has ended."""

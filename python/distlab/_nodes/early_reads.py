@@ -21,7 +21,7 @@ _BRANCHES = (ast.If, ast.IfExp, ast.For, ast.ExceptHandler, ast.match_case, ast.
 
 
 @functools.lru_cache(maxsize=256)
-def _parse(code: CodeType) -> ast.FunctionDef | ast.AsyncFunctionDef | None:
+def parse_function(code: CodeType) -> ast.FunctionDef | ast.AsyncFunctionDef | None:
     """Return the syntax tree of a function with the line numbers of its file, or None without a source."""
     try:
         lines, first_line = inspect.getsourcelines(code)
@@ -54,7 +54,7 @@ class EarlyReads:
         if (code, is_certain) in self._followed or code.co_filename.startswith(_PACKAGE):
             return
         self._followed.add((code, is_certain))
-        function = _parse(code)
+        function = parse_function(code)
         if function is None or not code.co_argcount:
             self.possible.update(self._names)
             return

@@ -6,7 +6,6 @@ Python reports each dropped coroutine to isolation.py. Early in a run, it also n
 from __future__ import annotations
 
 import inspect
-import opcode
 from collections.abc import Iterable
 from types import CoroutineType, FrameType
 from typing import TYPE_CHECKING, Any
@@ -23,7 +22,6 @@ ADVICE = (
     "{}(...) was called without await, so it did nothing; write await before it in an async def, or start it "
     "with self.create_task(...)"
 )
-_POP_TOP = opcode.opmap["POP_TOP"]  # discards the result of a statement
 
 
 class ForgottenAwaitError(TypeError):
@@ -48,9 +46,7 @@ def blame_node(coroutine: Any, stepping: Node | None, dropper: FrameType | None)
 
 def fail_step(node: Node, name: str, place: Place | None, dropper: FrameType | None, *, is_own: bool) -> bool:
     """Like `blame_node`. `place` is where the coroutine was created, and `is_own` whether it has the node."""
-    here = dropper and (dropper.f_code.co_filename, dropper.f_lineno, dropper.f_code.co_name)
-    if place is None and dropper is not None and dropper.f_code.co_code[dropper.f_lasti] == _POP_TOP:
-        place = here
+    here = (dropper.f_code.co_filename, dropper.f_lineno, dropper.f_code.co_name) if dropper else None
     is_dropped_at_once = place is not None and place == here
     tasks = tasks_of(node)
     if tasks.has_cancelled and not is_dropped_at_once:
@@ -58,7 +54,10 @@ def fail_step(node: Node, name: str, place: Place | None, dropper: FrameType | N
     if not is_own and not is_dropped_at_once:
         return False  # the garbage collector may have come across the coroutine of somebody else
     error = ForgottenAwaitError(ADVICE.format(name))
-    error.place = place
+    is_in_user_code = dropper is not None and not str(dropper.f_globals.get("__name__")).startswith(
+        "distlab."
+    )
+    error.place = place or (here if is_in_user_code else None)
     tasks.fail(error)
     return True
 

@@ -10,7 +10,7 @@ from __future__ import annotations
 import sys
 from collections.abc import Coroutine, Generator
 from types import CoroutineType
-from typing import TYPE_CHECKING, Any, Generic, NoReturn, TypeVar
+from typing import TYPE_CHECKING, Any, Generic, NoReturn, TypeVar, cast
 
 from distlab import _core
 from distlab._base import tracebacks
@@ -25,7 +25,8 @@ from distlab._nodes.waiting_tasks import describe_wait
 if TYPE_CHECKING:
     from distlab._nodes.node import Node
 
-COROUTINES = (CoroutineType, _core.Wait)  # what an async def returns, and what sleep, until and call do
+# What an async def returns, and what sleep, until and call do.
+COROUTINES: tuple[type[Coroutine[Any, Any, Any]], ...] = (CoroutineType, cast(Any, _core.Wait))
 Result = TypeVar("Result")
 Failure = tuple[str, float, BaseException]  # the name of a task, the time at which it failed, and why
 
@@ -60,8 +61,9 @@ class Task(Generic[Result]):
     def __del__(self) -> None:
         runner = self._runner
         runner.is_held = False
-        if runner.creator is not None and runner in (runner.creator.failed_children or ()):
-            self._tasks.fail_for_child(runner, runner.creator.failed_children[runner])
+        failed = runner.creator.failed_children if runner.creator else None
+        if failed and runner in failed:
+            self._tasks.fail_for_child(runner, failed[runner])
 
     def __await__(self) -> Generator[Runner, Any, Result]:
         if not self._runner.is_done or self._tasks.has_ended:
@@ -157,8 +159,9 @@ class Tasks(_core.TasksBase):
         """Return the size of a pool, or refuse it or the name."""
         if type(name) is not str:
             raise TypeError(f'the name of a pool must be text, not {short(name)}: pool("rows", key=7)')
-        is_whole = isinstance(size, float) and size.is_integer()
-        return integer("the size of a pool", int(size) if is_whole else size, 1, sys.maxsize)
+        if isinstance(size, float) and size.is_integer():
+            size = int(size)
+        return integer("the size of a pool", size, 1, sys.maxsize)
 
     def _refuse_condition(self, condition: object, result: object) -> NoReturn:
         """Refuse a condition that is no function, or whose result is a function or a coroutine."""
@@ -183,6 +186,8 @@ class Tasks(_core.TasksBase):
         _collect_error(runner)
         if runner.is_done or self.has_ended:
             return False
+        if not self.has_cancelled:
+            self.node._dl_stage.expect_cancellations()
         self.has_cancelled = True
         visited = {runner}
         while isinstance(runner.waits_for, Runner) and runner.waits_for not in visited:

@@ -2,6 +2,8 @@
 
 import asyncio
 import math
+from operator import methodcaller
+from typing import ClassVar
 
 import pytest
 
@@ -11,7 +13,7 @@ QUIET = {"delay": "1ms", "duration": 1, "heal_time": 0}
 
 
 def play(*users, **settings):
-    """Run each function as a task of one node. Return the run, and what the tasks have logged, with the ms."""
+    """Run each function as a task of one node. Return the run, and the tasks' log with times in ms."""
 
     class Host(dl.Node):
         def on_start(self):
@@ -194,6 +196,59 @@ def test_a_stuck_run_names_the_tasks_that_wait():
     assert named in dl.search_schedules(cluster, strategy="swarm").why
 
 
+class StuckStore(dl.Node):
+    async def on_read(self, message):
+        await self.until(lambda: False)
+
+
+@pytest.mark.tier(1)
+def test_the_test_bed_names_the_tasks_of_stuck_nodes():
+    with pytest.warns(dl.DistlabWarning) as caught:
+        dl.run("lab.testbed", model=StuckStore, nodes=1, read_fraction=1, arrival_rate=10, duration=10)
+    assert any("on n0 waits for its condition" in str(warning.message) for warning in caught)
+
+
+@pytest.mark.tier(1)
+@pytest.mark.parametrize("cancels", [False, True])
+@pytest.mark.parametrize("mistake", [methodcaller("sleep", 1), user("a")])
+def test_a_forgotten_await_is_found_late_in_a_run(mistake, cancels):
+    async def main(self):
+        for _ in range(6000):
+            await self.sleep(1e-6)
+        if cancels:
+            self.create_task(self.sleep(1)).cancel()
+        mistake(self)
+
+    with pytest.raises(dl.NodeError, match=r"(?s)without await.*line"):
+        play(main)
+
+
+class Register(dl.Node):
+    """With `padding`, its replies take the long way: through a dict, and through the clients' parser."""
+
+    def on_start(self):
+        self.values = {}
+        self.extra = {"in_reply_to": 0, "z": 0} if self.params.padding else {}
+
+    def on_read(self, message):
+        self.reply(message, "read_ok", value=self.values.get(message["key"]), **self.extra)
+
+    def on_write(self, message):
+        self.values[message["key"]] = message["value"]
+        self.reply(message, "write_ok", **self.extra)
+
+
+@pytest.mark.tier(1)
+def test_usual_and_unusual_replies_mean_the_same():
+    usual, padded = (
+        dl.run("lab.testbed", model=dl.setup(Register, padding=padding), nodes=1, duration=2)
+        for padding in (False, True)
+    )
+    assert usual.violations == padded.violations == 0
+    assert usual.throughput == padded.throughput
+    assert usual.latency_mean == pytest.approx(padded.latency_mean, rel=1e-3)
+
+
 def test_a_class_keeps_its_own_pool_and_until():
     class Mixin:
         def until(self):
@@ -201,7 +256,7 @@ def test_a_class_keeps_its_own_pool_and_until():
 
     class Released(dl.Node, Mixin):
         def on_start(self):
-            self.pool = [1, 2]
+            self.pool = getattr(self, "pool", [1, 2])
             self.persist("pool")
 
     def holds(nodes):
@@ -211,7 +266,7 @@ def test_a_class_keeps_its_own_pool_and_until():
 
 
 class Api(dl.Node):
-    RESULTS = {"in_time": (0, 0)}
+    RESULTS: ClassVar = {"in_time": (0, 0)}
 
     async def on_start(self):
         self.is_warm = False

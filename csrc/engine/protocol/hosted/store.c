@@ -99,6 +99,8 @@ static void conclude(dlab_hosted *hosted, const dlab_trial_metrics *measured)
                   hosted->agreement.why);
     if (world->broken >= 0 && world->broken < hosted->host_invariants)
         hosted->store->design.broken = hosted->invariants[world->broken];
+    hosted->store->design.is_stuck =
+        watch->given_up > 0 && hosted->store->replied_at_ns < (watch->from + world->ctx->port->until) / 2;
     hosted->store->design.broken_at = metrics->broken_at;
     if (world->ctx->port->demand.terms != NULL) {
         report_waiting(hosted);

@@ -102,10 +102,14 @@ static int refuse_reply(dlab_hosted *hosted, const dlab_client *client, uint32_t
                             body.at, is_read(client) ? "\"read_ok\" with a \"value\"" : "\"write_ok\"");
 }
 
-/* Skip a literal if the text goes on with it. */
-#define SKIP(at, end, literal)                                                                       \
-    ((size_t)((end) - (at)) >= sizeof literal - 1 && memcmp(at, literal, sizeof literal - 1) == 0 && \
-     ((at) += sizeof literal - 1, true))
+/* Skip these bytes if the text goes on with them. */
+static inline bool skip_text(const char **at, const char *end, const char *expected)
+{
+    const size_t length = strlen(expected);
+    if ((size_t)(end - *at) < length || memcmp(*at, expected, length) != 0) return false;
+    *at += length;
+    return true;
+}
 
 /* Read up to 18 digits. Returns -1 if there are none. */
 static int64_t read_digits(const char **at)
@@ -120,15 +124,15 @@ static int64_t read_digits(const char **at)
 static bool is_usual_reply(const dlab_client *client, dlab_bytes body, uint64_t *value)
 {
     const char *at = body.at, *const end = at + body.length;
-    if (!client->waiting || !SKIP(at, end, "{\"in_reply_to\":") || read_digits(&at) != client->sequence)
+    if (!client->waiting || !skip_text(&at, end, "{\"in_reply_to\":") || read_digits(&at) != client->sequence)
         return false;
     *value = is_read(client) ? 0 : client->value;
-    if (!is_read(client)) return SKIP(at, end, ",\"type\":\"write_ok\"}");
-    if (!SKIP(at, end, ",\"type\":\"read_ok\",\"value\":")) return false;
-    if (SKIP(at, end, "null}")) return true;
+    if (!is_read(client)) return skip_text(&at, end, ",\"type\":\"write_ok\"}");
+    if (!skip_text(&at, end, ",\"type\":\"read_ok\",\"value\":")) return false;
+    if (skip_text(&at, end, "null}")) return true;
     const int64_t number = read_digits(&at);
     *value = number_read(number);
-    return number >= 0 && SKIP(at, end, "}");
+    return number >= 0 && skip_text(&at, end, "}");
 }
 
 static int take_reply(dlab_hosted *hosted, dlab_client *client, const dlab_message *message,
@@ -137,6 +141,7 @@ static int take_reply(dlab_hosted *hosted, dlab_client *client, const dlab_messa
     const dlab_client_rules *rules = &hosted->store->clients;
     const dlab_bytes body = dlab_hosted_bytes(hosted, payload_key(message));
     if (DLAB_CHECK(&hosted->err, body.at != NULL)) return hosted->err.code;
+    hosted->store->replied_at_ns = dlab_world_now(&hosted->run->trial.world);
     uint64_t usual_value;
     if (is_usual_reply(client, body, &usual_value)) {
         const dlab_client_result usual = { .sequence = client->sequence,

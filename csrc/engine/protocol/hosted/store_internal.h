@@ -38,7 +38,8 @@ typedef struct hosted_store {
     dlab_hosted_design design;
     hosted_run run;
     dlab_client_rules clients;
-    dlab_pieces values; /* the values that each incarnation of a server has received */
+    dlab_pieces values;    /* the values that each incarnation of a server has received */
+    int64_t replied_at_ns; /* when a client last got a message */
 } hosted_store;
 
 /* store_clients.c: send a client's request. */

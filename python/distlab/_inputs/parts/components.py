@@ -122,7 +122,7 @@ def list_owners(models: Sequence[Described], table: str) -> list[Described]:
 
 def _list_tables(inner: Described) -> Sequence[str]:
     """The tables that a model fills under a host. The others of a cluster come from its workload."""
-    return ("trace",) if inner.name == _core.HOSTED else inner.outputs.names
+    return ("trace", "pools") if inner.name == _core.HOSTED else inner.outputs.names
 
 
 def _describe_layout(output: TableSchema) -> object:
