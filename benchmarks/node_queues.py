@@ -142,7 +142,7 @@ def time_request(simulate: Callable[[], float], latencies: list[float]) -> float
 
 
 def measure() -> None:
-    """Print how many times as long SimPy takes, and the latencies, which show that the models are the same."""
+    """Print how many times as long SimPy takes, and the latencies, which show that the models agree."""
     try:
         import simpy
     except ImportError:

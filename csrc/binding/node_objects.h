@@ -170,7 +170,8 @@ static inline void *dlab_py_instance_of(PyObject *type, PyObject *object)
 /* Return -1 with a TypeError unless a method has got this many arguments. */
 int dlab_py_require_count(Py_ssize_t count, Py_ssize_t wanted);
 /* Put the arguments of a method into `values`, in the order of `names`, which ends with NULL. Any may be a
- * keyword. The first `required` must be there, and another may become NULL. Returns -1 with a TypeError that shows the usage. */
+ * keyword. The first `required` must be there, and another may become NULL. Returns -1 with a TypeError that
+ * shows the usage. */
 int dlab_py_bind_keywords(const char *usage, const char *const *names, Py_ssize_t required,
                           PyObject *const *args, Py_ssize_t count, PyObject *keywords, PyObject **values);
 

@@ -1,7 +1,7 @@
 /* The types NodePool and Places, and the method `pool` of dl.Node.
  *
- * Places are what one name and key have on one incarnation of a node. A NodePool only says which places it means,
- * and how long to wait for one, so several tasks can use the same NodePool at once. */
+ * Places are what one name and key have on one incarnation of a node. A NodePool only says which places it
+ * means, and how long to wait for one, so several tasks can use it at once. */
 #include "binding/node_tasks.h"
 
 #include "engine/protocol/hosted/hosted_pools.h"

@@ -97,7 +97,7 @@ int dlab_py_begin_until(dlab_py_tasks *tasks, dlab_py_wait *wait);
 /* Let a wait ask a tuple of destinations with a dict, which this changes. The timeout may be None. */
 int dlab_py_send_requests(dlab_py_tasks *tasks, dlab_py_wait *wait, PyObject *dests, PyObject *body,
                           PyObject *timeout);
-/* Give up all that could still end a wait, and let its task go on with the value, or the error unless None. */
+/* Give up all that could still end a wait, and let its task go on with the value or the error. */
 int dlab_py_end_wait(dlab_py_tasks *tasks, dlab_py_wait *wait, PyObject *value, PyObject *error);
 /* Let a wait for a condition or a place time out. If the time is 0, this raises the TimeoutError. */
 int dlab_py_limit_wait(dlab_py_tasks *tasks, dlab_py_wait *wait, PyObject *subject, PyObject *timeout);

@@ -1,4 +1,4 @@
-"""The tasks of a node: coroutines that run within its steps, and wait for time, replies, a state or each other.
+"""The tasks of a node: coroutines that run within its steps, and wait for time, replies or a state.
 
 There is no event loop. A task yields what it waits for, and the step that ends this wait resumes the task.
 The base classes in C (csrc/binding/node_tasks.h) do what every wait needs, and call methods here

@@ -22,7 +22,7 @@ static void open_window(dlab_hosted *hosted)
     if (port == NULL) {
         pools->from_ns = dlab_ns(hosted->p.trial.warmup);
         pools->until_ns = dlab_ns(hosted->run->duration);
-    } else if (port->demand.terms != NULL) {
+    } else if (port->until > 0) { /* the host knows it in advance */
         pools->from_ns = port->from;
         pools->until_ns = port->until;
     } else {

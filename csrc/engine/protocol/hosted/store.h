@@ -24,8 +24,7 @@ typedef struct dlab_hosted_design {
     /* Given to `end`. */
     const char *broken; /* the first of the host's invariants that was violated, or NULL */
     double broken_at;   /* s */
-    bool
-        is_stuck; /* at the end: clients gave up, and none got an answer in the last half of the measured time */
+    bool is_stuck;      /* clients gave up, and got no answer in the last half of the measured time */
 } dlab_hosted_design;
 
 /* The number of writes that the current server issued in earlier steps and that are not yet known to be
