@@ -1,4 +1,4 @@
-"""The tasks of a node: coroutines that run within its steps, and wait for time, replies, a state or each other.
+"""The tasks of a node: coroutines that run within its steps, and wait for time, replies or a state.
 
 There is no event loop. A task yields what it waits for, and the step that ends this wait resumes the task.
 The base classes in C (csrc/binding/node_tasks.h) do what every wait needs, and call methods here
@@ -10,7 +10,7 @@ from __future__ import annotations
 import sys
 from collections.abc import Coroutine, Generator
 from types import CoroutineType
-from typing import TYPE_CHECKING, Any, Generic, NoReturn, TypeVar
+from typing import TYPE_CHECKING, Any, Generic, NoReturn, TypeVar, cast
 
 from distlab import _core
 from distlab._base import tracebacks
@@ -25,6 +25,8 @@ from distlab._nodes.waiting_tasks import describe_wait
 if TYPE_CHECKING:
     from distlab._nodes.node import Node
 
+# What an async def returns, and what sleep, until and call do.
+COROUTINES: tuple[type[Coroutine[Any, Any, Any]], ...] = (CoroutineType, cast(Any, _core.Wait))
 Result = TypeVar("Result")
 Failure = tuple[str, float, BaseException]  # the name of a task, the time at which it failed, and why
 
@@ -59,8 +61,9 @@ class Task(Generic[Result]):
     def __del__(self) -> None:
         runner = self._runner
         runner.is_held = False
-        if runner.creator is not None and runner in (runner.creator.failed_children or ()):
-            self._tasks.fail_for_child(runner, runner.creator.failed_children[runner])
+        failed = runner.creator.failed_children if runner.creator else None
+        if failed and runner in failed:
+            self._tasks.fail_for_child(runner, failed[runner])
 
     def __await__(self) -> Generator[Runner, Any, Result]:
         if not self._runner.is_done or self._tasks.has_ended:
@@ -145,7 +148,7 @@ class Tasks(_core.TasksBase):
 
     def create(self, coroutine: Coroutine[Any, Any, Result]) -> Task[Result]:
         """Return a task that begins when the running handler or task has returned or waits."""
-        if not isinstance(coroutine, Coroutine):
+        if type(coroutine) is not CoroutineType and not isinstance(coroutine, Coroutine):
             hint = "; call it, as in create_task(self.gossip())" if callable(coroutine) else ""
             raise TypeError(f"create_task needs the call of an async def, not {short(coroutine)}{hint}")
         runner = self.add(coroutine, self.current)
@@ -156,8 +159,9 @@ class Tasks(_core.TasksBase):
         """Return the size of a pool, or refuse it or the name."""
         if type(name) is not str:
             raise TypeError(f'the name of a pool must be text, not {short(name)}: pool("rows", key=7)')
-        is_whole = isinstance(size, float) and size.is_integer()
-        return integer("the size of a pool", int(size) if is_whole else size, 1, sys.maxsize)
+        if isinstance(size, float) and size.is_integer():
+            size = int(size)
+        return integer("the size of a pool", size, 1, sys.maxsize)
 
     def _refuse_condition(self, condition: object, result: object) -> NoReturn:
         """Refuse a condition that is no function, or whose result is a function or a coroutine."""
@@ -182,6 +186,8 @@ class Tasks(_core.TasksBase):
         _collect_error(runner)
         if runner.is_done or self.has_ended:
             return False
+        if not self.has_cancelled:
+            self.node._dl_stage.expect_cancellations()
         self.has_cancelled = True
         visited = {runner}
         while isinstance(runner.waits_for, Runner) and runner.waits_for not in visited:
@@ -294,7 +300,7 @@ def start_handler(node: Node, result: object) -> Task[Any] | _Finished | None:
 
     Within a task, the result can always be awaited, since the caller cannot know which handlers are async.
     """
-    if type(result) is CoroutineType:
+    if isinstance(result, COROUTINES):
         return tasks_of(node).start(result)
     tasks = node._dl_tasks
     return None if tasks is None or tasks.current is None else _Finished()
