@@ -14,12 +14,13 @@ static int on_check_settled(void *arg, dlab_hosted *hosted, int *unsettled)
     return dlab_py_node_failed(hosted);
 }
 
-static int on_name_unreached(void *arg, dlab_hosted *hosted, char *names, size_t size)
+static int on_describe_gap(void *arg, dlab_hosted *hosted, bool has_handled, char *gap, size_t size)
 {
     const dlab_py_host *host = arg;
-    PyObject *result = PyErr_Occurred() ? NULL : PyObject_CallMethod(host->stage, "name_unreached", NULL);
+    PyObject *result =
+        PyErr_Occurred() ? NULL : PyObject_CallMethod(host->stage, "describe_gap", "i", has_handled);
     const char *text = result != NULL ? dlab_py_utf8(result) : NULL;
-    if (text != NULL) (void)PyOS_snprintf(names, size, "%s", text);
+    if (text != NULL) (void)PyOS_snprintf(gap, size, "%s", text);
     Py_XDECREF(result);
     return text != NULL ? DLAB_OK : dlab_py_node_failed(hosted);
 }
@@ -29,6 +30,7 @@ int dlab_py_read_promises(PyObject *promises, dlab_hosted_host *host)
     dlab_assumptions *assumed = &host->assumptions;
     PyObject *never_fail;
     int settled_count, promises_majority, has_sometimes;
+    host->describe_gap = on_describe_gap;
     if (promises == Py_None) return 0;
     if (!PyArg_Parse(promises, "(IO!ipp)", &assumed->down_max, &PyBytes_Type, &never_fail, &settled_count,
                      &promises_majority, &has_sometimes))
@@ -36,7 +38,6 @@ int dlab_py_read_promises(PyObject *promises, dlab_hosted_host *host)
     assumed->never_fail = (const unsigned char *)PyBytes_AsString(never_fail);
     assumed->never_fail_length = (size_t)PyBytes_Size(never_fail);
     host->promises_majority = promises_majority != 0;
-    if (has_sometimes) host->name_unreached = on_name_unreached;
     if (settled_count > 0) host->check_settled = on_check_settled;
     const dlab_py_host *owner = host->arg;
     if (!has_sometimes && settled_count == PyTuple_Size(PyTuple_GetItem(owner->held, 0))) host->check = NULL;

@@ -84,7 +84,7 @@ static void a_search_without_an_answer_is_undecided(void **unused)
 {
     const dlab_test test = { .request = stay_silent };
     expect(dlab_test_search, test, "", DLAB_TEST_INCOMPLETE, "Undecided: no operation was answered");
-    expect(dlab_test_search, test, "operations=0", DLAB_TEST_PASSED, "Nothing found");
+    expect(dlab_test_search, test, "operations=0", DLAB_TEST_INCOMPLETE, "no message or timer was handled");
     expect(dlab_test_runs, test, "runs=2, duration=1", DLAB_TEST_VIOLATED, "no client gets an answer");
 }
 

@@ -194,7 +194,7 @@ static void silence_is_worth_a_warning_only_among_several_nodes(void **unused)
 {
     for (uint32_t nodes = 1; nodes <= 2; nodes++) {
         const dlab_test test = { .nodes = nodes, .start = does_nothing, .receive = ignore };
-        expect(dlab_test_runs, test, ONE_CALM_RUN, DLAB_TEST_PASSED, "no violation");
+        expect(dlab_test_runs, test, ONE_CALM_RUN, DLAB_TEST_INCOMPLETE, "no message or timer was handled");
         assert_int_equal(strstr(printed, "no node ever sent") != NULL, nodes == 2);
     }
 }

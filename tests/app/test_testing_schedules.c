@@ -235,8 +235,8 @@ static void faults_end_and_settling_has_its_time(void **unused)
 static void a_test_that_ends_before_its_first_message_gets_a_warning(void **unused)
 {
     const dlab_test test = { .start = ask_slowly, .timer = ask_often, .receive = ignore };
-    expect(dlab_test_runs, test, "runs=4, duration=1, heal_time=1", DLAB_TEST_PASSED, "raise duration");
-    expect(dlab_test_search, test, "timeouts=0", DLAB_TEST_PASSED, "raise timeouts");
+    expect(dlab_test_runs, test, "runs=4, duration=1, heal_time=1", DLAB_TEST_INCOMPLETE, "raise duration");
+    expect(dlab_test_search, test, "timeouts=0", DLAB_TEST_INCOMPLETE, "raise timeouts");
     expect(dlab_test_search, test, "timeouts=1", DLAB_TEST_PASSED, "no violation");
     assert_null(strstr(printed, "warning"));
 }

@@ -10,7 +10,8 @@ static inline const char *dlab_tester_what_was_not_reached(const dlab_tester *t,
 {
     const uint32_t updates = 1u << DLAB_TEST_WRITE | 1u << DLAB_TEST_CAS;
     uint32_t unanswered = t->asked & ~t->answered;
-    if (!t->has_handled) return "no message or timer was handled";
+    const bool awaits_input = t->test.receive != NULL || t->test.timer != NULL || t->test.request != NULL;
+    if (awaits_input && !t->has_handled) return "no message or timer was handled";
     if (t->asked != 0 && t->answered == 0) return "no operation was answered";
     if (any_update && (t->answered & updates) != 0) unanswered &= ~updates;
     if (unanswered >> DLAB_TEST_READ & 1) return "no read was ever answered";

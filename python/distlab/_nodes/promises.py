@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, Any
 
 from distlab._base.checks import integer, one_of, short
+from distlab._base.word_lists import join_words
 from distlab._nodes.invariants import name_of
+from distlab._nodes.node import Node
 
 if TYPE_CHECKING:
     from distlab._nodes.cluster import Cluster
@@ -80,6 +82,26 @@ def name_conditions(cluster: Cluster) -> dict[str, Invariant]:
 def list_functions(cluster: Cluster) -> list[Invariant]:
     """The functions of `settled` and `sometimes`."""
     return [function for name in FUNCTIONS for function in cluster.promises.get(name, ())]
+
+
+def list_handlers(classes: Sequence[type]) -> list[str]:
+    """The handlers that these classes define. All nodes start, so on_start is left out."""
+    names = {
+        name
+        for kind in set(classes)
+        for name in dir(kind)
+        if name.startswith("on_")
+        and callable(getattr(kind, name))
+        and getattr(kind, name) is not getattr(Node, name, None)
+    }
+    return sorted(names - {"on_start"})
+
+
+def describe_gap(classes: Sequence[type], has_handled: bool, never_true: Sequence[str]) -> str:
+    """A clause on what the nodes never did, or "". Nodes that only start and restart await no input."""
+    if not has_handled and set(list_handlers(classes)) - {"on_restart"}:
+        return "No message or timer was handled"
+    return f"{join_words(never_true, 'or')} was never true" if never_true else ""
 
 
 def assumptions_for_core(cluster: Cluster) -> tuple[int, bytes]:

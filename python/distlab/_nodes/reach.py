@@ -6,14 +6,13 @@ A single run applies the same rule to itself, in engine/protocol/hosted/hosted_r
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, NamedTuple
 
 from distlab._base.wait_words import describe_timer
 from distlab._base.word_lists import join_words
 from distlab._nodes import mistakes, promises
-from distlab._nodes.node import Node
 from distlab._nodes.stage import RESTART, Stage
 
 if TYPE_CHECKING:
@@ -66,17 +65,8 @@ class ObservedStage(Stage):
         return Seen(frozenset(handlers), conditions, tuple(requests), bool(self.delivered or self.fired))
 
 
-def _list_handlers(classes: Sequence[type]) -> list[str]:
-    """The handlers that these classes define. All nodes start, so on_start is left out."""
-    names = {
-        name
-        for kind in classes
-        for name in dir(kind)
-        if name.startswith("on_")
-        and callable(getattr(kind, name))
-        and getattr(kind, name) is not getattr(Node, name, None)
-    }
-    return sorted(names - {"on_start"})
+def _list_classes(cluster: Cluster) -> list[type]:
+    return [kind for kind in dict.fromkeys(cluster.nodes) if isinstance(kind, type)]
 
 
 @dataclass
@@ -102,10 +92,9 @@ class Reach:
 
     def find_gap(self, cluster: Cluster) -> str:
         """Why a search that has found no violation is undecided, as a clause; "" if it reached enough."""
-        if not self.has_handled:
-            return "No message or timer was handled"
-        if never_true := [name for name in promises.name_conditions(cluster) if not self.conditions[name]]:
-            return f"{join_words(never_true, 'or')} was never true"
+        never_true = [name for name in promises.name_conditions(cluster) if not self.conditions[name]]
+        if gap := promises.describe_gap(_list_classes(cluster), self.has_handled, never_true):
+            return gap
         failed = [
             name
             for name, tried in self.tried.items()
@@ -119,8 +108,8 @@ class Reach:
 
     def count_handlers(self, cluster: Cluster) -> dict[str, int]:
         """The count of each handler. One that got no event but may be called by other code is left out."""
-        classes = [kind for kind in dict.fromkeys(cluster.nodes) if isinstance(kind, type)]
-        counts = {name: self.handlers[name] for name in _list_handlers(classes)}
+        classes = _list_classes(cluster)
+        counts = {name: self.handlers[name] for name in promises.list_handlers(classes)}
         called = set() if all(counts.values()) else mistakes.mentioned(classes)
         return {name: count for name, count in counts.items() if count or name not in called}
 

@@ -179,7 +179,7 @@ class HasAMixin(dl.Node, Polite):
 @pytest.mark.parametrize("node", [HasAMethod, HasAMixin])
 def test_a_method_called_agree_stays_that_of_the_user(node):
     run = dl.Cluster([node], invariants=[lambda nodes: nodes["n0"].agree() == "yes"]).run()
-    assert (run.broken, run.nodes["n0"]) == (None, {"answer": "yes"})
+    assert (run.valid, run.nodes["n0"]) == (True, {"answer": "yes"})
 
 
 def test_an_attribute_called_agree_stays_that_of_the_user():
@@ -188,4 +188,4 @@ def test_an_attribute_called_agree_stays_that_of_the_user():
             self.agree = vars(self).get("agree", 0) + 1
 
     run = dl.Cluster([Counts], invariants=[lambda nodes: nodes["n0"].agree == 1]).run()
-    assert (run.broken, run.nodes["n0"]) == (None, {"agree": 1})
+    assert (run.valid, run.nodes["n0"]) == (True, {"agree": 1})

@@ -280,7 +280,8 @@ def search(node, workload, nodes=3, **settings):
 )
 def test_a_fault_is_found_with_the_fewest_requests_that_show_it(node, workload, operations, broken):
     assert search(node, workload, operations=operations, timeouts=0).broken == broken
-    assert search(node, workload, operations=operations - 1, timeouts=0).holds
+    smaller = search(node, workload, operations=operations - 1, timeouts=0)
+    assert smaller.holds or (operations == 1 and smaller.limit == "no message or timer was handled")
 
 
 @pytest.mark.parametrize(

@@ -131,7 +131,7 @@ def test_the_scope_keeps_a_setting_without_effect_and_the_summary_names_it_once(
 
 def test_a_scope_that_does_not_reach_a_planted_bug_says_so():
     found, _ = search("consensus.raft", bug="truncate_on_delayed_append", timeouts=0)
-    assert found.holds and "bug (this search does not reach the planted bug)" in found.verdict
+    assert not found.broken and "bug (this search does not reach the planted bug)" in found.verdict
 
 
 def test_a_search_that_is_too_long_to_repeat_keeps_its_whole_scope(monkeypatch):

@@ -88,8 +88,9 @@ typedef struct dlab_hosted_host {
      * that does not hold yet. */
     int (*check_settled)(void *arg, dlab_hosted *h, int *unsettled);
     bool promises_majority; /* see engine/swarm/majority.h */
-    /* Called at the end of a run. Name the conditions that had to be true at some time and never were. */
-    int (*name_unreached)(void *arg, dlab_hosted *h, char *names, size_t size);
+    /* Called at the end of a run. Write a clause if the servers have done too little for a verdict.
+     * `has_handled`: they have got a message or a timer. */
+    int (*describe_gap)(void *arg, dlab_hosted *h, bool has_handled, char *text, size_t size);
 } dlab_hosted_host;
 
 /* Open hosted nodes with a copy of `host`. Returns NULL and sets `err` on failure. */

@@ -71,15 +71,15 @@ int dlab_hosted_conclude_reach(dlab_hosted *hosted)
     hosted->outcome.verdict = verdict;
     if (world->ctx->swarm != NULL) return tally_for_swarm(hosted, under_faults);
 
-    if (!has_handled_input(hosted)) dlab_workload_run_unknown(verdict, "No message or timer was handled.");
+    const dlab_hosted_host *host = &hosted->host;
+    char gap[DLAB_WORKLOAD_WHY] = "";
+    if (host->describe_gap != NULL &&
+        dlab_hosted_propagate(
+            hosted, host->describe_gap(host->arg, hosted, has_handled_input(hosted), gap, sizeof gap)))
+        return hosted->err.code;
+    if (gap[0] != '\0') dlab_workload_run_unknown(verdict, "%s.", gap);
     if (world->faults.count > 0 && under_faults.tried > 0 && under_faults.succeeded == 0)
         dlab_workload_run_unknown(verdict, "No request succeeded before the faults ended (%zu tried).",
                                   under_faults.tried);
-    char names[DLAB_WORKLOAD_WHY] = "";
-    if (hosted->host.name_unreached != NULL &&
-        dlab_hosted_propagate(hosted,
-                              hosted->host.name_unreached(hosted->host.arg, hosted, names, sizeof names)))
-        return hosted->err.code;
-    if (names[0] != '\0') dlab_workload_run_unknown(verdict, "%s was never true.", names);
     return DLAB_OK;
 }
