@@ -62,8 +62,8 @@ class User:
             known = self.ids.get(state)
         except TypeError:
             raise TypeError(
-                f"{self.name}.{what} returned {short(state)}, which is not hashable; use a tuple or frozenset "
-                "as the state, and None if the operation is impossible"
+                f"{self.name}.{what} returned {short(state)}, which is not hashable; use a tuple or "
+                "frozenset as the state, and None if the operation is impossible"
             ) from None
         if known is None:
             known = self.ids[state] = len(self.states)
@@ -160,7 +160,7 @@ class User:
         return found | shorter | {name: rest[name] for name in ("pending", "excerpt")}
 
     def find_cut(self, rows: np.ndarray, stuck: int, fail: str) -> tuple[int, int]:
-        """Return the last row before `stuck` at whose call no operation is open and only one state is possible.
+        """Return the last row before `stuck` that is called with nothing open and only one possible state.
 
         The second result is that state. `rows` are in the order of their calls.
         """

@@ -369,9 +369,9 @@ class Verdict:
             return f"{head}. The history is empty, so nothing was checked: was it recorded?"
         if self._doubt == NEVER_REFUSES:
             return (
-                f"{head}. {self.spec}.step refused none of them in any state that was tried, so any order would "
-                "pass. It must return None for an impossible operation, and the history needs one whose result "
-                "depends on the state, such as a read."
+                f"{head}. {self.spec}.step refused none of them in any state that was tried, so any order "
+                "would pass. It must return None for an impossible operation, and the history needs one "
+                "whose result depends on the state, such as a read."
             )
         if self._doubt and self.history.reading.left_out:
             return f"{head}. They have a valid order, but lines of the file were left out."

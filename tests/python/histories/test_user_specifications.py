@@ -63,7 +63,7 @@ def test_a_witness_begins_where_only_one_state_is_possible():
 
 
 class Digits:
-    """Appends digits modulo 5, so that concurrent appends leave several states. A read tells only the parity."""
+    """Appends digits modulo 5, so concurrent appends leave several states. A read tells the parity."""
 
     def init(self):
         return 0

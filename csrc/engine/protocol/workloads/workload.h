@@ -247,7 +247,7 @@ bool dlab_workload_run_until_ok(const dlab_workload_run *run, int32_t phase, int
 void dlab_workload_run_need_final_reads(const dlab_workload_run *run, dlab_workload_run_verdict *verdict);
 
 /* Add a tally to the verdict, unless it has one of this name. Call dlab_workload_run_unknown if `enough`
- * requests were made and none succeeded: nodes that refuse one type would otherwise pass every check of it. */
+ * requests were made and none succeeded: nodes that refuse one type would otherwise pass its checks. */
 void dlab_workload_run_tally(dlab_workload_run_verdict *verdict, const char *name, size_t length,
                              size_t tried, size_t succeeded, size_t enough);
 /* Tally the requests with this f, of which `tries` are enough. */

@@ -54,8 +54,8 @@ class ScheduleSearch(HasWarnings):
         ``broken``. None: a limit was reached first, or too little happened, and ``limit`` says which.
     broken, limit : str or None
     reached : dict
-        For each condition of ``sometimes``, type of request, handler and kind of fault: the runs of a swarm in
-        which it was true, succeeded, ran or struck. Other strategies give 1 or 0, and leave out the faults.
+        For each condition of ``sometimes``, type of request, handler and kind of fault: the runs of a swarm
+        in which it was true, succeeded, ran or struck. Other strategies give 1 or 0, and omit the faults.
         For a built-in model, it has only the faults.
     target, strategy : str
     scope : dict
@@ -152,7 +152,7 @@ class ScheduleSearch(HasWarnings):
 
     @property
     def reached(self) -> dict[str, int]:
-        """How often each condition was true, request succeeded, handler ran and fault struck, zeros included."""
+        """The counts of conditions, requests, handlers and faults, zeros included."""
         return dict(self._reached)
 
     @property
