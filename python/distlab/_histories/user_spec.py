@@ -146,7 +146,7 @@ class User:
         def swap(state: int) -> int:  # the core begins at state 0
             return start if state == 0 else 0 if state == start else state
 
-        from_start = options | {
+        from_start: dict[str, Any] = options | {
             "step": lambda state, *op: swap(self.step(swap(state), *op)),
             "describe": lambda state: self.describe(swap(state)),
         }
