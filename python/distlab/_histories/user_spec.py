@@ -62,8 +62,8 @@ class User:
             known = self.ids.get(state)
         except TypeError:
             raise TypeError(
-                f"{self.name}.{what} returned {short(state)}, which is not hashable; use a tuple or frozenset "
-                "as the state, and None if the operation is impossible"
+                f"{self.name}.{what} returned {short(state)}, which is not hashable; use a tuple or "
+                "frozenset as the state, and None if the operation is impossible"
             ) from None
         if known is None:
             known = self.ids[state] = len(self.states)
@@ -146,7 +146,7 @@ class User:
         def swap(state: int) -> int:  # the core begins at state 0
             return start if state == 0 else 0 if state == start else state
 
-        from_start = options | {
+        from_start: dict[str, Any] = options | {
             "step": lambda state, *op: swap(self.step(swap(state), *op)),
             "describe": lambda state: self.describe(swap(state)),
         }
@@ -160,7 +160,7 @@ class User:
         return found | shorter | {name: rest[name] for name in ("pending", "excerpt")}
 
     def find_cut(self, rows: np.ndarray, stuck: int, fail: str) -> tuple[int, int]:
-        """Return the last row before `stuck` at whose call no operation is open and only one state is possible.
+        """Return the last row before `stuck` that is called with nothing open and only one possible state.
 
         The second result is that state. `rows` are in the order of their calls.
         """
