@@ -11,6 +11,7 @@
 #include "engine/sim/network_links.h"
 #include "engine/sim/tenants.h"
 #include "engine/sim/spare.h"
+#include "engine/swarm/formats.h"
 
 /* A link counts as busy once it has sent BUSY_FROM messages. The first BUSY_MAX busy links of a run draw
  * their delays in advance. */
@@ -239,6 +240,12 @@ static int64_t extra_delay(const dlab_link_law *link_kind, const dlab_link_troub
     return draw_delay(link_kind, trouble, &rng);
 }
 
+/* Is this a message from a node to itself? It takes its link's time, but nothing else happens to it. */
+static bool is_own(const dlab_net *net, const dlab_message *message)
+{
+    return message->from == message->to && dlab_swarm_spares_own_messages(net->ctx->swarm);
+}
+
 /* Queue a message for the link's wire. Returns the time at which its last byte has left, or -1 if the queue
  * is full. */
 static int64_t serialize(const dlab_net *net, dlab_link *link, int64_t now, const dlab_message *message)
@@ -249,7 +256,7 @@ static int64_t serialize(const dlab_net *net, dlab_link *link, int64_t now, cons
     if (net->tenancy != NULL && message->from < net->tenancy->count && message->to < net->tenancy->count)
         free_at = dlab_tenancy_wire(net->tenancy, message->from, message->to);
     const int64_t start = now > *free_at ? now : *free_at;
-    if (start - now > link_kind->queue_ns) return -1;
+    if (start - now > link_kind->queue_ns && !is_own(net, message)) return -1;
     *free_at = dlab_later(start, (int64_t)(message->wire * link_kind->ns_per_byte + 0.5));
     if (net->on_wire != NULL) net->on_wire(net->on_wire_arg, message, now, *free_at);
     return *free_at;
@@ -293,6 +300,11 @@ static int decide_fate(dlab_net *net, int64_t now, const dlab_message *message, 
     uint64_t words[2] = { 0, 0 };
     if ((link_kind->chances || loss > 0 || gray_loss > 0) && draw_chances(net, link, message, words))
         return net->ctx->err.code;
+    if (is_own(net, message)) {
+        fate->arrive =
+            dlab_link_in_order(link, link_kind, dlab_later(serialize(net, link, now, message), delay));
+        return DLAB_OK;
+    }
 
     /* A gray fault drops the message inside its sender, so it takes no time on the wire. */
     const bool sends = !happens(net, words, NO_QUARTER, DLAB_COIN_GRAY, name, gray_loss);

@@ -18,7 +18,7 @@ static inline bool begins_fault(const dlab_swarm_run *run, const swarm_step *ste
 {
     (void)run;
     if (is_input(step)) return step->is_copy;
-    return step->kind != STEP_WAKE && step->kind != STEP_HEAL;
+    return step->kind != STEP_WAKE && step->kind != STEP_HEAL && step->kind != STEP_GIVEN_END;
 }
 
 typedef bool step_test(const dlab_swarm_run *run, const swarm_step *step);

@@ -229,7 +229,7 @@ int dlab_swarm_repeat_old_messages(dlab_swarm_run *run, uint32_t node, double wi
         const swarm_message *sent = &run->messages.rows[id];
         const dlab_message *m = &sent->message;
         if (!sent->has_arrived || m->to != node) continue;
-        if (is_ordered(run->world, m)) continue;
+        if (is_ordered(run->world, m) || is_own(run, m)) continue;
         size_t k = 0;
         while (k < count && (groups[k].from != m->from || groups[k].label != sent->label)) k++;
         if (k == GROUPS_MAX) continue;
@@ -362,9 +362,9 @@ bool dlab_swarm_aligns_timer(dlab_swarm_run *run, uint32_t node)
 int dlab_swarm_send_drawn(dlab_swarm_run *run, const dlab_message *message)
 {
     dlab_world *w = run->world;
-    const bool has_faults = has_faults_now(run);
+    const bool has_faults = has_faults_now(run) && !is_own(run, message);
     run->nodes[message->from].addressee = message->to;
-    if (dlab_swarm_hold_by_rule(run, message)) return DLAB_OK;
+    if (has_faults && dlab_swarm_hold_by_rule(run, message)) return DLAB_OK;
     if (has_faults && happens(&run->rng, run->mix.loss)) {
         run->struck |= 1u << DLAB_SWARM_LOSS;
         dlab_swarm_keep_back(w, message);
@@ -406,10 +406,10 @@ static size_t earliest_intent(const dlab_swarm_run *run)
     return first;
 }
 
-/* The name of the random numbers for a timer that fires now. Jumps of clocks do not change it. */
+/* The name of the random numbers for a timer that fires now. Jumps of clocks and the faults of the world's plan do not change it. */
 static uint32_t next_draws(const dlab_swarm_run *run)
 {
-    return (uint32_t)low_bits(run->taken.count - run->clocks.jumps, STEP_BITS);
+    return (uint32_t)low_bits(run->taken.count - run->clocks.jumps - run->given_steps, STEP_BITS);
 }
 
 /* End the random wait of one of a server's clients now. Returns 0 if none of them waits like that. */
@@ -460,7 +460,7 @@ static int take_planned(dlab_swarm_run *run, uint32_t index, dlab_event *event)
     if (!has_arrived) return 1;
     const dlab_message *m = &dlab_world_flight(w, dlab_event_flight(event))->message;
     if (dlab_swarm_release_overtaken(run, m->id)) return -1;
-    if (!has_faults_now(run) || !happens(&run->rng, run->mix.duplicate)) return 1;
+    if (!has_faults_now(run) || is_own(run, m) || !happens(&run->rng, run->mix.duplicate)) return 1;
     const double delay = is_ordered(w, m) ? 0 : run->mix.delay * dlab_rng_exponential(&run->rng);
     return intend_copy(run, m->id, delay) ? -1 : 1;
 }

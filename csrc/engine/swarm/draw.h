@@ -72,7 +72,7 @@ void dlab_swarm_draw_message_rules(dlab_swarm_run *run, bool is_short);
 /* In such a run, a server has taken a step. Decide which other servers its messages reach. */
 void dlab_swarm_aim_at_broadcast(dlab_swarm_run *run, uint32_t node);
 
-/* Hold back a message that is being sent, if that was decided. */
+/* Hold back a message that is being sent while faults last, if that was decided. */
 bool dlab_swarm_hold_by_rule(dlab_swarm_run *run, const dlab_message *message);
 
 /* The message with this id has arrived. Perhaps let an older one of its type follow, which was held back. */

@@ -1,7 +1,7 @@
 /* See internal.h. A run that follows a script, from which any steps may have been deleted.
  *
  * Whatever the script says, the run is one that the world could have had. A message arrives only after it was
- * sent and has had its least delay, and a link that keeps the order does so. A timer never fires early. It
+ * sent and has had its least delay, and a link that keeps the order does so. One from a node to itself is never lost or late. A timer never fires early. It
  * fires late only if its node is no server or may be paused, and then before the node takes any other step.
  * Steps that are not possible are left out, and steps that must happen are added. */
 #include "engine/sim/assumptions.h"
@@ -34,7 +34,7 @@ static bool is_named_by(const dlab_swarm_run *run, const swarm_message *sent, co
 /* Only a replay has a trace, so only a replay looks ahead to tell of a loss when the message is sent. */
 static bool is_never_delivered(const dlab_swarm_run *run, const swarm_message *sent)
 {
-    if (run->plan.purpose != DLAB_SWARM_REPLAYING || !swarm_allows(run, DLAB_SWARM_LOSS)) return false;
+    if (run->plan.purpose != DLAB_SWARM_REPLAYING || !may_lose(run, &sent->message)) return false;
     for (size_t k = run->next; k < run->script->count; k++)
         if (is_named_by(run, sent, &run->script->rows[k])) return false;
     return true;
@@ -97,18 +97,31 @@ static bool shares_ordered_link(const dlab_world *w, const swarm_message *sent, 
            w->net.laws[dlab_net_link(&w->net, m->from, m->to)->law].fifo;
 }
 
+/* The greatest delay of a message; 0: it has no limit. */
+static int64_t most_delay_of(const dlab_swarm_run *run, const swarm_message *sent)
+{
+    const swarm_recipe *recipe = &run->recipe;
+    if (!is_own(run, &sent->message)) return (int64_t)recipe->most_delay;
+    return later_of(1, later_of((int64_t)recipe->most_own_delay, (int64_t)recipe->least_delay));
+}
+
+static bool must_arrive(const dlab_swarm_run *run, const swarm_message *sent)
+{
+    return sent->is_pending && !may_lose(run, &sent->message);
+}
+
 static bool can_arrive(const dlab_swarm_run *run, const swarm_message *sent, int64_t time)
 {
     const dlab_world *w = run->world;
     const dlab_message *m = &sent->message;
     const dlab_link *link = dlab_net_link(&w->net, m->from, m->to);
     if (link->clogged != 0) return false;
-    if (run->recipe.most_delay > 0 && time - sent->sent_at > (int64_t)run->recipe.most_delay) return false;
+    const int64_t most = most_delay_of(run, sent);
+    if (most > 0 && time - sent->sent_at > most) return false;
     const swarm_message *end = run->messages.rows + run->messages.count;
     for (const swarm_message *later = sent + 1; w->net.laws[link->law].fifo && later < end; later++)
         if (later->has_arrived && shares_ordered_link(w, sent, later)) return false;
-    return !swarm_allows(run, DLAB_SWARM_LOSS) ||
-           (link->cut == 0 && w->nodes[m->to].status != DLAB_NODE_DOWN);
+    return !may_lose(run, m) || (link->cut == 0 && w->nodes[m->to].status != DLAB_NODE_DOWN);
 }
 
 static bool may_pause(const dlab_swarm_run *run, uint32_t node)
@@ -130,7 +143,7 @@ static bool find_step(const dlab_swarm_run *run, const swarm_step *step, int64_t
     if (step->kind == STEP_DELIVER) {
         next->message = find_message(run, step);
         if (next->message == NULL) return false;
-        const int64_t sent_at = next->message->sent_at, most = (int64_t)run->recipe.most_delay;
+        const int64_t sent_at = next->message->sent_at, most = most_delay_of(run, next->message);
         next->time = later_of(next->time, sent_at + (int64_t)run->recipe.least_delay);
         if (most > 0) next->time = later_of(dlab_world_now(w), earlier_of(next->time, sent_at + most));
         return can_arrive(run, next->message, next->time);
@@ -169,23 +182,27 @@ static void find_overdue_timer(const dlab_swarm_run *run, const swarm_step *step
     }
 }
 
-/* Where no message is lost, one must arrive by its greatest delay, and before the next on an ordered link. */
+/* A message that cannot be lost must arrive by its greatest delay, and before the next on an ordered link. */
 static void find_overdue_message(dlab_swarm_run *run, const next_step *next, next_step *forced)
 {
-    const int64_t most = (int64_t)run->recipe.most_delay;
-    while (run->first_pending < run->messages.count && !run->messages.rows[run->first_pending].is_pending)
+    while (run->first_pending < run->messages.count &&
+           !must_arrive(run, &run->messages.rows[run->first_pending]))
         run->first_pending++;
     for (size_t id = run->first_pending; id < run->messages.count; id++) {
         swarm_message *sent = &run->messages.rows[id];
-        if (!sent->is_pending) continue;
+        if (!must_arrive(run, sent)) continue;
+        const int64_t most = most_delay_of(run, sent);
         const bool is_ahead = next->message != NULL && sent < next->message &&
                               shares_ordered_link(run->world, sent, next->message);
         const int64_t deadline = most > 0 ? sent->sent_at + most : INT64_MAX;
-        if (deadline >= forced->time && !(is_ahead && forced->timer == DLAB_NONE)) continue;
+        if (deadline >= forced->time && !(is_ahead && forced->timer == DLAB_NONE && forced->message == NULL))
+            continue;
         const int64_t time = later_of(dlab_world_now(run->world), earlier_of(deadline, forced->time));
         if (!can_arrive(run, sent, time)) continue;
+        if (forced->message != NULL && !is_own(run, &sent->message)) continue;
         *forced = (next_step){ .message = sent, .timer = DLAB_NONE, .time = time };
-        return;
+        /* Only a later message from a node to itself can have an earlier deadline. */
+        if (is_own(run, &sent->message) || !swarm_has(run, FEATURE_OWN_MESSAGES)) return;
     }
 }
 
@@ -303,10 +320,10 @@ static int end_script(dlab_swarm_run *run, int64_t until, dlab_event *event)
         (void)dlab_swarm_intend(run,
                                 (swarm_intent){ .step = { .kind = STEP_WAKE, .node = node }, .time = now });
     }
-    for (size_t id = 1; id < run->messages.count && !swarm_allows(run, DLAB_SWARM_LOSS); id++) {
+    for (size_t id = 1; id < run->messages.count; id++) {
         swarm_message *sent = &run->messages.rows[id];
         const int64_t arrival = later_of(now, sent->sent_at + (int64_t)run->recipe.least_delay);
-        if (sent->is_pending) (void)dlab_swarm_launch(run, sent, arrival);
+        if (must_arrive(run, sent)) (void)dlab_swarm_launch(run, sent, arrival);
     }
     return w->ctx->err.code != DLAB_OK ? -1 : dlab_swarm_pick_drawn(run, until, event);
 }
@@ -324,7 +341,7 @@ static int wait_for_own_event(dlab_swarm_run *run, uint32_t index, int64_t until
     const swarm_step of_no_node = { .kind = STEP_HEAL, .node = DLAB_NO_NODE };
     next_step forced = own;
     find_overdue_timer(run, &of_no_node, &own, &forced);
-    if (!swarm_allows(run, DLAB_SWARM_LOSS)) find_overdue_message(run, &own, &forced);
+    find_overdue_message(run, &own, &forced);
     if (forced.message == NULL && forced.timer == DLAB_NONE) return take_own_event(run, index, until, event);
     return forced.time <= until ? take_forced(run, &forced, event) : 0;
 }
@@ -348,7 +365,7 @@ int dlab_swarm_pick_scripted(dlab_swarm_run *run, int64_t until, dlab_event *eve
         if (run->recipe.mode == MODE_SETTLES && next.time > (int64_t)run->recipe.duration) break;
         next_step forced = { .timer = DLAB_NONE, .time = next.time };
         find_overdue_timer(run, step, &next, &forced);
-        if (!swarm_allows(run, DLAB_SWARM_LOSS)) find_overdue_message(run, &next, &forced);
+        find_overdue_message(run, &next, &forced);
         if (own != DLAB_NONE && w->planned[own].event.time <= forced.time)
             return take_own_event(run, own, until, event);
         if (forced.time > until) return 0;

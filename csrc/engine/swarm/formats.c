@@ -7,7 +7,9 @@
 
 enum {
     FORMAT_OF_0_4 = 0,
-    FORMAT_OF_0_5 = 1 << FEATURE_CRASH_IN_STEP | 1 << FEATURE_CLOCK_JUMPS | 1 << FEATURE_MESSAGE_RULES
+    FORMAT_OF_0_5 = 1 << FEATURE_CRASH_IN_STEP | 1 << FEATURE_CLOCK_JUMPS | 1 << FEATURE_MESSAGE_RULES,
+    FORMAT_OF_0_6 =
+        FORMAT_OF_0_5 | 1 << FEATURE_OWN_MESSAGES | 1 << FEATURE_COPIED_REQUESTS | 1 << FEATURE_GIVEN_FAULTS
 };
 
 #define CLOCKS "drift clock_spread sync_interval clock_error"
@@ -24,23 +26,23 @@ static const struct {
       "consensus.raft",
       { "pre_vote check_quorum batch pipeline group_commit", CLOCKS " sector read_fraction retry_timeout" } },
     { FORMAT_OF_0_4, "replication.leaderless_quorum_kv", { "write_to_all", CLOCKS " read_fraction" } },
-    { FORMAT_OF_0_5, "consensus.coordination_service", { "", CLOCKS " retry_timeout" } },
-    { FORMAT_OF_0_5, "consensus.leader_election", { "", CLOCKS } },
-    { FORMAT_OF_0_5, "consensus.lease_lock", { "", CLOCKS } },
-    { FORMAT_OF_0_5, "consensus.paxos", { "", CLOCKS " read_fraction retry_timeout" } },
-    { FORMAT_OF_0_5,
+    { FORMAT_OF_0_6, "consensus.coordination_service", { "", CLOCKS " retry_timeout" } },
+    { FORMAT_OF_0_6, "consensus.leader_election", { "", CLOCKS } },
+    { FORMAT_OF_0_6, "consensus.lease_lock", { "", CLOCKS } },
+    { FORMAT_OF_0_6, "consensus.paxos", { "", CLOCKS " read_fraction retry_timeout" } },
+    { FORMAT_OF_0_6,
       "consensus.raft",
       { "cold_start pre_vote check_quorum batch pipeline group_commit",
         CLOCKS " sector read_fraction retry_timeout" } },
-    { FORMAT_OF_0_5, "replication.causal_store", { "", "retry_timeout" } },
-    { FORMAT_OF_0_5, "replication.crdt_replica", { "", CLOCKS } },
-    { FORMAT_OF_0_5, "replication.leader_follower_store", { "", CLOCKS " retry_timeout" } },
-    { FORMAT_OF_0_5,
+    { FORMAT_OF_0_6, "replication.causal_store", { "", "retry_timeout" } },
+    { FORMAT_OF_0_6, "replication.crdt_replica", { "", CLOCKS } },
+    { FORMAT_OF_0_6, "replication.leader_follower_store", { "", CLOCKS " retry_timeout" } },
+    { FORMAT_OF_0_6,
       "replication.leaderless_quorum_kv",
       { "write_to_all", CLOCKS " read_fraction retry_timeout" } },
-    { FORMAT_OF_0_5, "replication.multi_leader_store", { "", CLOCKS " read_fraction" } },
-    { FORMAT_OF_0_5, "replication.multi_region", { "", CLOCKS " retry_timeout" } },
-    { FORMAT_OF_0_5, "transactions.atomic_commit", { "thrifty", "" } },
+    { FORMAT_OF_0_6, "replication.multi_leader_store", { "", CLOCKS " read_fraction" } },
+    { FORMAT_OF_0_6, "replication.multi_region", { "", CLOCKS " retry_timeout" } },
+    { FORMAT_OF_0_6, "transactions.atomic_commit", { "thrifty", "" } },
 };
 
 const dlab_swarm_variables *dlab_swarm_find_variables(const dlab_swarm_run *run, const char *model)
@@ -54,4 +56,14 @@ const dlab_swarm_variables *dlab_swarm_find_variables(const dlab_swarm_run *run,
 bool dlab_swarm_heals_after_final_reply(const dlab_swarm_run *run)
 {
     return run->recipe.features != FORMAT_OF_0_4;
+}
+
+bool dlab_swarm_spares_own_messages(const dlab_swarm_run *run)
+{
+    return run == NULL || swarm_has(run, FEATURE_OWN_MESSAGES);
+}
+
+bool dlab_swarm_allows_for_copies(const dlab_swarm_run *run)
+{
+    return run == NULL || swarm_has(run, FEATURE_COPIED_REQUESTS);
 }

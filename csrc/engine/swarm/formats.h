@@ -15,4 +15,10 @@ const dlab_swarm_variables *dlab_swarm_find_variables(const dlab_swarm_run *run,
 /* Does the run give the nodes time to heal after a wrong final reply? Otherwise it ends there. */
 bool dlab_swarm_heals_after_final_reply(const dlab_swarm_run *run);
 
+/* Do the faults of the network spare a message from a node to itself? `run` is NULL outside a swarm. */
+bool dlab_swarm_spares_own_messages(const dlab_swarm_run *run);
+
+/* Does the refusal of a request that has arrived twice leave its outcome unknown? `run` may be NULL too. */
+bool dlab_swarm_allows_for_copies(const dlab_swarm_run *run);
+
 #endif

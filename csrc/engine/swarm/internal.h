@@ -1,9 +1,9 @@
 /* What the files of the swarm share: search.c (the runs), run.c (what any run does in its world), draw.c (a
  * run that draws its faults), handover.c (one that deposes each leader in turn), follow.c (a run
- * that follows a script), shorten.c, outline.c (a script without its ticks), and schedule.c (a script as a
+ * that follows a script), given_faults.c, shorten.c, outline.c (a script without its ticks), and schedule.c (a script as a
  * list of choices).
  *
- * The swarm picks each event of the world. Deliveries, timers and its own faults are steps, and a run records
+ * The swarm picks each event of the world. Deliveries, timers and faults are steps, and a run records
  * them as a script. All other events, such as the end of a write, happen by themselves when they are due, and
  * before a step of the same time. */
 #ifndef DISTLAB_SWARM_INTERNAL_H
@@ -32,6 +32,8 @@ typedef enum step_kind {
     STEP_CUT, /* replaces the last cut */
     STEP_HEAL,
     STEP_CLOCK, /* the wall clock jumps by `amount` ns */
+    STEP_GIVEN, /* process `label` of the world's plan begins the fault that has `amount` others before it */
+    STEP_GIVEN_END,
     STEP_KINDS
 } step_kind;
 
@@ -73,9 +75,12 @@ enum { CALM_SEEDS = 2 }; /* the seeds of the calm runs are below this, and all o
 /* Rules for drawing or following a run. A stored schedule replays by the rules that its recipe names, so a
  * feature keeps its number and its meaning. See also formats.c. */
 typedef enum swarm_feature {
-    FEATURE_CRASH_IN_STEP, /* a crash can fall between the writes and sends of one step */
-    FEATURE_CLOCK_JUMPS,   /* wall clocks that are read jump */
-    FEATURE_MESSAGE_RULES, /* in some runs faults aim at broadcasts; see message_rules.c and handover.c */
+    FEATURE_CRASH_IN_STEP,   /* a crash can fall between the writes and sends of one step */
+    FEATURE_CLOCK_JUMPS,     /* wall clocks that are read jump */
+    FEATURE_MESSAGE_RULES,   /* in some runs faults aim at broadcasts; see message_rules.c and handover.c */
+    FEATURE_OWN_MESSAGES,    /* no fault of the network touches a message from a node to itself */
+    FEATURE_COPIED_REQUESTS, /* the refusal of a request that has arrived twice leaves its outcome unknown */
+    FEATURE_GIVEN_FAULTS,    /* the faults of the world's plan are steps; see given_faults.c */
     FEATURE_COUNT
 } swarm_feature;
 enum { FEATURES_OF_SEARCH = (1 << FEATURE_COUNT) - 1 }; /* a new search has them all */
@@ -90,6 +95,7 @@ typedef struct swarm_recipe {
     uint64_t has_takeovers;           /* of the calm run; see dlab_swarm_aim_at_takeover */
     uint64_t features;                /* 1 << FEATURE_* */
     uint64_t needs_no_lateness;       /* the script also fails if every timer of a server fires in time */
+    uint64_t most_own_delay;          /* of a message in a script from a node to itself */
 } swarm_recipe;
 
 typedef struct swarm_message {
@@ -173,7 +179,7 @@ typedef struct swarm_lessons {
     int64_t longest_timeout[TIMEOUT_CLASSES];
     uint64_t timeouts_fired[TIMEOUT_CLASSES];
     bool sets_pace[TIMEOUT_CLASSES]; /* a timer of this class was set that is no timeout of a call */
-    int64_t least_delay, most_delay;
+    int64_t least_delay, most_delay, most_own_delay;
     int64_t last_change;   /* when a server last changed its role or persisted; 0: never */
     int64_t longest_think; /* the longest random wait of a client */
     int64_t first_expiry;  /* when a timer first made a server change its role or persist; 0: never */
@@ -194,7 +200,8 @@ struct dlab_swarm_run {
     /* Valid while the world is open. */
     dlab_world *world;
     swarm_node *nodes;
-    dlab_faults faults; /* the swarm's own; see run.c */
+    dlab_faults faults;       /* the swarm's own; see run.c */
+    dlab_fault *first_faults; /* the processes of the world's plan at the start; NULL: they have no steps */
 
     DLAB_TYPED_ROWS(swarm_message) messages; /* by id */
     DLAB_TYPED_ROWS(unsigned char) bodies;
@@ -203,6 +210,7 @@ struct dlab_swarm_run {
     swarm_script taken;
     int64_t last_time;      /* of the last step */
     size_t steps_in_faults; /* of `taken`, those up to the end of `duration` */
+    size_t given_steps;     /* of `taken`, those of the world's plan */
     uint64_t work;          /* what counts against the limits */
     uint32_t struck;        /* 1u << DLAB_SWARM_* */
     bool is_over, is_cut_off;
@@ -230,7 +238,7 @@ struct dlab_swarm_run {
     size_t next, scripted_steps; /* scripted_steps: of `taken`, once the script has ended */
     int64_t script_time;         /* from which the next step waits */
     DLAB_TYPED_ROWS(uint32_t) taken_as; /* by a step's number: its number in `taken`, or 0 */
-    size_t first_pending;               /* no earlier message is pending */
+    size_t first_pending;               /* no earlier message has yet to arrive */
 };
 
 static inline bool swarm_allows(const dlab_swarm_run *run, unsigned kind)
@@ -240,6 +248,20 @@ static inline bool swarm_allows(const dlab_swarm_run *run, unsigned kind)
 static inline bool swarm_has(const dlab_swarm_run *run, swarm_feature feature)
 {
     return (run->recipe.features >> feature & 1u) != 0;
+}
+/* Is this a message from a node to itself, which the network's faults spare? */
+static inline bool is_own(const dlab_swarm_run *run, const dlab_message *message)
+{
+    return message->from == message->to && swarm_has(run, FEATURE_OWN_MESSAGES);
+}
+/* Is this message lost unless a script delivers it? */
+static inline bool may_lose(const dlab_swarm_run *run, const dlab_message *message)
+{
+    return swarm_allows(run, DLAB_SWARM_LOSS) && !is_own(run, message);
+}
+static inline bool is_given(const swarm_step *step)
+{
+    return step->kind == STEP_GIVEN || step->kind == STEP_GIVEN_END;
 }
 static inline uint64_t low_bits(uint64_t value, unsigned bits) { return value & ((UINT64_C(1) << bits) - 1); }
 static inline int64_t later_of(int64_t a, int64_t b) { return a > b ? a : b; }
@@ -320,6 +342,19 @@ void dlab_swarm_jump_clock(dlab_swarm_run *run, const swarm_step *step);
  * `needs_clock_jump`. If the recipe is that of a drawn run, `run` has that run before and afterwards. */
 int dlab_swarm_drop_needless_jumps(dlab_swarm *swarm, dlab_swarm_run *run, swarm_recipe *recipe,
                                    const swarm_script *script, dlab_error *err);
+
+/* given_faults.c */
+
+/* Call this before each event. In a script, it cancels what the world's plan has scheduled. */
+int dlab_swarm_follow_plan(dlab_swarm_run *run);
+
+/* Record an event that is being taken, if it begins or ends a fault of that plan. */
+int dlab_swarm_record_given(dlab_swarm_run *run, const dlab_event *event, int64_t wanted);
+
+/* As dlab_swarm_can_inject and dlab_swarm_take_fault, for such steps. */
+bool dlab_swarm_can_take_given(const dlab_swarm_run *run, const swarm_step *step);
+int dlab_swarm_take_given(dlab_swarm_run *run, const swarm_step *step, int64_t time, int64_t wanted,
+                          dlab_event *event);
 
 /* interrupt.c */
 

@@ -67,7 +67,7 @@ bool dlab_swarm_hold_by_rule(dlab_swarm_run *run, const dlab_message *message)
     if (!run->mix.has_message_rules || message->to >= earlier_of(run->world->fault_nodes, SIDE_BITS))
         return false;
     const bool is_stopped = (run->nodes[message->from].unreached >> message->to & 1) != 0;
-    if (!is_stopped || !has_faults_now(run) || is_ordered(run->world, message)) return false;
+    if (!is_stopped || is_ordered(run->world, message)) return false;
     run->struck |= 1u << DLAB_SWARM_LOSS | 1u << DLAB_SWARM_DELAY;
     run->messages.rows[message->id].is_pending = true;
     dlab_swarm_keep_back(run->world, message);

@@ -134,6 +134,7 @@ int dlab_swarm_shorten(dlab_swarm *swarm, dlab_swarm_run *run, swarm_recipe *rec
     if (draws) draw_fewer_operations(&s, steps);
     work_until_readable(&s, steps);
     shorten_unscripted_steps(&s);
+    dlab_swarm_delete_single_steps(&s);
     check_lateness(&s);
 
     *script = s.shortest.script;

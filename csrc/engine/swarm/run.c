@@ -117,8 +117,12 @@ int dlab_swarm_send(dlab_world *w, const dlab_message *message)
                              .sent_by = run->nodes[message->from].last_step };
     sent->ordinal = ordinal_of(run, sent);
     run->work += (uint64_t)earlier_of(message->wire, 64 * BYTES_PER_STEP) / BYTES_PER_STEP;
-    if (run->script == NULL) return dlab_swarm_send_drawn(run, message);
-    dlab_swarm_send_scripted(run, sent);
+    if (run->script != NULL) {
+        dlab_swarm_send_scripted(run, sent);
+    } else if (dlab_swarm_send_drawn(run, message) == DLAB_OK && is_own(run, message)) {
+        const int64_t delay = w->planned[w->planned_count - 1].event.time - sent->sent_at;
+        run->lessons.most_own_delay = later_of(run->lessons.most_own_delay, delay);
+    }
     return err->code;
 }
 
@@ -192,15 +196,15 @@ int dlab_swarm_record(dlab_swarm_run *run, swarm_step step, int64_t wanted)
     return dlab_rows_push(&run->taken, run->memory, &run->world->ctx->err, step);
 }
 
-/* A message that does not reach its node is no step. Only where nothing else is ever lost must a script say
- * that this one was. */
+/* A message that does not reach its node is no step. Only if it cannot be lost on its way must a script say
+ * that it came too soon. */
 static int record_delivery(dlab_swarm_run *run, const dlab_event *event, int64_t wanted)
 {
     const dlab_world *w = run->world;
     const dlab_message *m = &dlab_world_flight(w, dlab_event_flight(event))->message;
     const dlab_link *link = dlab_net_link(&w->net, m->from, m->to);
     const bool is_lost = link->cut != 0 || w->nodes[m->to].status == DLAB_NODE_DOWN;
-    if (link->clogged != 0 || (is_lost && swarm_allows(run, DLAB_SWARM_LOSS))) return DLAB_OK;
+    if (link->clogged != 0 || (is_lost && may_lose(run, m))) return DLAB_OK;
     if (DLAB_CHECK(&w->ctx->err, m->id < run->messages.count)) return w->ctx->err.code;
     swarm_message *sent = &run->messages.rows[m->id];
     const swarm_step step = { .kind = STEP_DELIVER,
@@ -255,7 +259,8 @@ int dlab_swarm_take(dlab_swarm_run *run, uint32_t index, int64_t time, int64_t w
     dlab_advance(&w->scheduler, event->time, event->kind, event->node);
     if (is_step(event)) dlab_swarm_note_lateness(run, is_timer(event) ? &planned : NULL);
     if (is_timer(event)) return record_timer(run, &planned, wanted, draws) ? -1 : 1;
-    return event->kind == DLAB_EVENT_DELIVER && record_delivery(run, event, wanted) ? -1 : 1;
+    if (event->kind == DLAB_EVENT_DELIVER) return record_delivery(run, event, wanted) ? -1 : 1;
+    return dlab_swarm_record_given(run, event, wanted) ? -1 : 1;
 }
 
 /* --- Faults. The swarm has a process for the cut, and for the crash and the pause of each server. They stand
@@ -284,6 +289,7 @@ static dlab_fault *process_of(const dlab_swarm_run *run, const swarm_step *step)
 bool dlab_swarm_can_inject(const dlab_swarm_run *run, const swarm_step *step)
 {
     const dlab_world *w = run->world;
+    if (is_given(step)) return dlab_swarm_can_take_given(run, step);
     if (step->node >= w->fault_nodes) return false;
     if (step->kind == STEP_CRASH && !dlab_world_may_inject(w, DLAB_FAULT_CRASH, step->node)) return false;
     if (step->kind == STEP_PAUSE && !dlab_world_may_inject(w, DLAB_FAULT_PAUSE, step->node)) return false;
@@ -327,6 +333,7 @@ int dlab_swarm_take_fault(dlab_swarm_run *run, const swarm_step *step, int64_t t
                           dlab_event *event)
 {
     dlab_world *w = run->world;
+    if (is_given(step)) return dlab_swarm_take_given(run, step, time, wanted, event);
     *event =
         (dlab_event){ .time = later_of(time, dlab_world_now(w)), .kind = UINT32_MAX, .node = DLAB_NO_NODE };
     dlab_advance(&w->scheduler, event->time, DLAB_EVENT_FAULT, step->node);
@@ -339,6 +346,7 @@ int dlab_swarm_pick(dlab_world *w, int64_t until, dlab_event *event)
 {
     dlab_swarm_run *run = w->ctx->swarm;
     if (run->faults.processes == NULL && open_faults(run)) return -1;
+    if (dlab_swarm_follow_plan(run)) return -1;
     if (run->dying > 0 && dlab_swarm_adopt_crashes(run)) return -1;
     const bool is_too_long =
         run->script != NULL && run->scripted_max > 0 && run->taken.count > run->scripted_max;

@@ -13,11 +13,17 @@ enum { SECONDS_MAX = 1000000 }; /* of the times in a recipe, as in a trial */
 
 /* A kind of step that chooser.h has no name for takes a number from DLAB_CHOICE_PRIVATE on. */
 static const unsigned choice_kinds[STEP_KINDS] = {
-    [STEP_DELIVER] = DLAB_CHOICE_DELIVER, [STEP_TIMER] = DLAB_CHOICE_TIMER,
-    [STEP_CRASH] = DLAB_CHOICE_CRASH,     [STEP_RESTART] = DLAB_CHOICE_RESTART,
-    [STEP_PAUSE] = DLAB_CHOICE_FAULT,     [STEP_WAKE] = DLAB_CHOICE_READY,
-    [STEP_CUT] = DLAB_CHOICE_FAULT,       [STEP_HEAL] = DLAB_CHOICE_HEAL,
+    [STEP_DELIVER] = DLAB_CHOICE_DELIVER,
+    [STEP_TIMER] = DLAB_CHOICE_TIMER,
+    [STEP_CRASH] = DLAB_CHOICE_CRASH,
+    [STEP_RESTART] = DLAB_CHOICE_RESTART,
+    [STEP_PAUSE] = DLAB_CHOICE_FAULT,
+    [STEP_WAKE] = DLAB_CHOICE_READY,
+    [STEP_CUT] = DLAB_CHOICE_FAULT,
+    [STEP_HEAL] = DLAB_CHOICE_HEAL,
     [STEP_CLOCK] = DLAB_CHOICE_PRIVATE,
+    [STEP_GIVEN] = DLAB_CHOICE_PRIVATE + 1,
+    [STEP_GIVEN_END] = DLAB_CHOICE_PRIVATE + 2,
 };
 
 static uint64_t push_bits(uint64_t word, uint64_t value, unsigned bits)
@@ -43,6 +49,8 @@ static dlab_choice choice_of(const swarm_step *step)
         what = push_bits(step->draws, step->label, TIMER_BITS);
     } else if (step->kind == STEP_CUT || step->kind == STEP_PAUSE) {
         what = push_bits(step->side, step->kind == STEP_CUT ? step->label : DLAB_FAULT_PAUSE, SHAPE_BITS);
+    } else if (is_given(step)) {
+        what = step->label;
     }
     return dlab_choice_of(choice_kinds[step->kind], push_bits(what, step->node, NODE_BITS));
 }
@@ -62,6 +70,8 @@ static bool read_step(dlab_choice choice, swarm_step *step)
     } else if (step->kind == STEP_TIMER) {
         step->label = pop_bits(&what, TIMER_BITS);
         step->draws = pop_bits(&what, STEP_BITS);
+    } else if (is_given(step)) {
+        step->label = (uint32_t)what;
     } else if (step->kind == STEP_PAUSE) {
         step->label = pop_bits(&what, SHAPE_BITS);
         step->side = what;

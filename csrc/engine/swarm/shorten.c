@@ -85,13 +85,19 @@ static bool confirm(shortener *s)
     return fails;
 }
 
+/* The steps of the script that `run` has just followed. */
+static size_t count_scripted(const dlab_swarm_run *run)
+{
+    return run->script != NULL ? run->taken.count : run->scripted_steps;
+}
+
 /* Play the attempt. It becomes the best script if it fails in the same way and costs at most `most`. */
 static bool try_attempt(shortener *s, const swarm_recipe *recipe, size_t most)
 {
     dlab_swarm_run *run = s->run;
     run->scripted_max = most == SIZE_MAX ? 0 : s->best.script.count + s->best.ticks / 4;
     if (!may_go_on(s) || !dlab_swarm_seems_to_fail_alike(s, recipe, false)) return false;
-    const size_t count = run->script != NULL ? run->taken.count : run->scripted_steps;
+    const size_t count = count_scripted(run);
     const size_t ticks = dlab_swarm_mark_ticks(run, &s->ticks, count);
     const bool goes_on = s->counts_unscripted && run->steps_in_faults > count;
     const size_t cost = cost_of_run(run, goes_on ? run->steps_in_faults : count, ticks);
@@ -388,6 +394,49 @@ static void end_faults_early(shortener *s)
     }
 }
 
+/* --- Single steps */
+
+/* The steps that a reader sees of that run. */
+static size_t count_shown(const dlab_swarm_run *run)
+{
+    return run->recipe.mode == MODE_SETTLES ? run->steps_in_faults : count_scripted(run);
+}
+
+/* Replay the shortest script without one step. Keep the result if it fails in fewer steps than `shown`. */
+static bool try_without_step(shortener *s, size_t index, size_t shown)
+{
+    const swarm_recipe *recipe = &s->shortest.recipe;
+    if (copy_steps(s, &s->attempt, &s->shortest.script, s->shortest.script.count)) return false;
+    swarm_step *steps = s->attempt.rows;
+    if (index + 1 < s->attempt.count) steps[index + 1].wait += steps[index].wait;
+    memmove(&steps[index], &steps[index + 1], (--s->attempt.count - index) * sizeof *steps);
+    if (!dlab_swarm_seems_to_fail_alike(s, recipe, false) || count_shown(s->run) >= shown) return false;
+    if (copy_steps(s, &s->outline, &s->run->taken, count_scripted(s->run))) return false;
+    if (!dlab_swarm_replay_fails_alike(s, recipe, &s->outline) || count_shown(s->run) >= shown) return false;
+    return copy_steps(s, &s->shortest.script, &s->outline, s->outline.count) == DLAB_OK;
+}
+
+void dlab_swarm_delete_single_steps(shortener *s)
+{
+    swarm_script *script = &s->shortest.script;
+    if (s->shortest.recipe.mode < MODE_ENDS || !dlab_swarm_replay_fails_alike(s, &s->shortest.recipe, script))
+        return;
+    size_t shown = count_shown(s->run);
+    s->run->takes_similar = false;
+    for (size_t k = 0; k < script->count; k++)
+        script->rows[k].ends_count = script->rows[k].is_flexible = false;
+
+    /* Go round the script from its end, until every step has been tried since the last deletion. */
+    const uint64_t until = s->work + WORK_MIN;
+    for (size_t index = 0, vain = 0; vain < script->count && s->work < until && s->err->code == DLAB_OK;) {
+        index = (index == 0 || index > script->count ? script->count : index) - 1;
+        vain++;
+        if (!try_without_step(s, index, shown)) continue;
+        shown = count_shown(s->run);
+        vain = 0;
+    }
+}
+
 /* --- Rounds */
 
 /* Leave the ticks out of the outline if it still fails without them. */
@@ -429,6 +478,7 @@ static bool repeat_as_script(shortener *s)
     recipe.least_delay = (uint64_t)earlier_of(run->lessons.least_delay, run->lessons.most_delay);
     if (!swarm_allows(run, DLAB_SWARM_DELAY))
         recipe.most_delay = (uint64_t)later_of(1, run->lessons.most_delay);
+    if (run->recipe.mode < MODE_ENDS) recipe.most_own_delay = (uint64_t)run->lessons.most_own_delay;
     const size_t count = recipe.mode == MODE_SETTLES ? run->steps_in_faults : run->taken.count;
     s->ticks = dlab_swarm_find_ticks(run);
     s->confirmed.recipe = s->found;

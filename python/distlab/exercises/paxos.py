@@ -253,7 +253,7 @@ class Paxos(Node):
             self.submit(request_of(message))
         elif self.promised >= 0 and leader != self.id:
             self.send(leader, "forward", command=request_of(message))
-        else:  # not code 11, which promises "no effect": a copy of this request may yet reach a leader
+        else:  # the outcome is unknown: a copy of this request may yet reach a leader
             self.reply(message, "error", code=0, text="no leader is known")
 
     on_write = on_cas = on_read

@@ -175,7 +175,7 @@ class Raft(Node):
             self.propose(request_of(message))
         elif self.leader:
             self.send(self.leader, "forward", request=request_of(message))
-        else:  # not code 11, which promises "no effect": a copy of this request may yet reach a leader
+        else:  # the outcome is unknown: a copy of this request may yet reach a leader
             self.reply(message, "error", code=0, text="no leader is known")
 
     on_write = on_cas = on_read

@@ -84,11 +84,19 @@ def test_the_backup_takes_over_from_a_primary_that_stays_down() -> None:
 
 
 class RefusesDefinitely(raft.Raft):
+    CODE = 11
+
     def reply(self, message, type, /, **fields) -> None:
-        super().reply(message, type, **(fields | {"code": 11} if fields.get("code") == 0 else fields))
+        super().reply(message, type, **(fields | {"code": self.CODE} if fields.get("code") == 0 else fields))
 
 
-@pytest.mark.parametrize(("node", "always_valid"), [(raft.Raft, True), (RefusesDefinitely, False)])
+class BlamesTheData(RefusesDefinitely):
+    CODE = 22
+
+
+@pytest.mark.parametrize(
+    ("node", "always_valid"), [(raft.Raft, True), (RefusesDefinitely, True), (BlamesTheData, False)]
+)
 def test_a_copy_of_a_refused_request_may_still_take_effect(node, always_valid) -> None:
     cluster = dl.Cluster(
         nodes=[node], workload="lin-kv", duplicate=0.5, delay="exponential(50ms)", clients=6, key_count=1,

@@ -108,3 +108,26 @@ def test_a_released_script_that_ends_at_a_wrong_final_reply_still_fails():
         "timer:399e3779801,tick:51615,deliver:56e700400,deliver:5f1200001"
     )
     assert dl.search_schedules(cluster, schedule=schedule).broken == "expected_replies"
+
+
+def test_a_schedule_of_0_5_still_loses_a_message_to_its_sender():
+    class OwnQueue(dl.Node):
+        def on_start(self):
+            self.sent = self.got = 0
+            self.set_timer("next", "100ms")
+
+        def on_timer(self, name):
+            self.sent += 1
+            self.send(self.id, "job")
+
+        def on_job(self, message):
+            self.got += 1
+
+    cluster = dl.Cluster([OwnQueue], settled=[lambda nodes: nodes["n0"].got == nodes["n0"].sent])
+    schedule = (
+        "255:610e6df8b00,255:31,255:12,255:13,255:75304,255:5f5e1005,255:5faf7156,255:165a0bc007,255:2b,"
+        "255:1591b3c,254:1cf,254:50,tick:51615,timer:ff6c3f400"
+    )
+    assert dl.search_schedules(cluster, schedule=schedule).broken
+    with_todays_features = schedule.replace("254:1cf", "254:fcf")
+    assert not dl.search_schedules(cluster, schedule=with_todays_features).broken

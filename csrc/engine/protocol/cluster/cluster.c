@@ -48,7 +48,7 @@ static uint64_t outline(const dlab_machine *machine, const void *state)
 static bool is_cut(const head *header, uint64_t message)
 {
     const uint32_t node = (header->cut & (DEAF - 1u)) - 1;
-    return header->cut != 0 &&
+    return header->cut != 0 && sender(message) != receiver(message) &&
            (receiver(message) == node || ((header->cut & DEAF) == 0 && sender(message) == node));
 }
 
@@ -136,6 +136,7 @@ static uint32_t actions(const dlab_machine *machine, const void *state, dlab_cho
     const dlab_cluster *cluster = cluster_of(machine);
     const head *header = state;
     const uint64_t *messages = messages_of(cluster, state);
+    bool is_own[UINT8_MAX]; /* for each delivery: a node has sent it to itself, so it has no copy */
     uint32_t count = 0;
     for (uint32_t i = 0; i < header->messages; i++) {
         /* Equal messages lead to the same state, and an ordered link delivers only its oldest message. */
@@ -144,6 +145,7 @@ static uint32_t actions(const dlab_machine *machine, const void *state, dlab_cho
         if (incarnation_at(cluster, nodes_of(cluster, state)[receiver(messages[i])])->down != 0 ||
             is_cut(header, messages[i]))
             continue;
+        is_own[count] = sender(messages[i]) == receiver(messages[i]);
         out[count++] = dlab_choice_of(DLAB_CHOICE_DELIVER, messages[i]);
     }
     const uint32_t deliveries = count;
@@ -152,7 +154,7 @@ static uint32_t actions(const dlab_machine *machine, const void *state, dlab_cho
         out[count++] = dlab_choice_at(DLAB_CHOICE_TICK, cluster->nodes, 0);
     if (header->operations > 0) count += offer_requests(cluster, state, out + count);
     for (uint32_t i = 0; i < deliveries && header->duplicates > 0; i++)
-        out[count++] = dlab_choice_of(CHOICE_DELIVER_COPY, out[i]);
+        if (!is_own[i]) out[count++] = dlab_choice_of(CHOICE_DELIVER_COPY, out[i]);
     return count + offer_faults(cluster, state, out + count);
 }
 

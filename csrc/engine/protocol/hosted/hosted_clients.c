@@ -11,6 +11,7 @@
  * With as_maelstrom, the clients follow Maelstrom's core.clj instead. They share one schedule of operations,
  * which ends at `duration`, and they send a follow-up request at once, as a part of its operation. */
 #include "engine/protocol/hosted/hosted_internal.h"
+#include "engine/swarm/formats.h"
 
 /* Maelstrom's error codes that are answers about the data: from "no such key" to "the value differs". */
 enum { DATA_ERROR_FIRST = 20, DATA_ERROR_LAST = 22 };
@@ -318,6 +319,27 @@ static int end_request(const client_step *step, dlab_piece *reply)
     else if (dlab_open_load_release(&hosted->run->load, (uint32_t)step->number))
         return dlab_hosted_take_error(hosted);
     return hosted->err.code;
+}
+
+/* A request that a later one has overtaken counts as a copy too. Its client has given up, so it is the same. */
+void dlab_hosted_note_arrival(dlab_hosted *hosted, const dlab_message *message)
+{
+    const uint32_t number = message->from - hosted->servers;
+    if (number >= hosted->clients || hosted->store != NULL) return;
+    hosted_client *client = &hosted->run->clients[number];
+    if (message->id > client->last_arrived) {
+        client->last_arrived = message->id;
+        return;
+    }
+    const dlab_bytes body = dlab_hosted_bytes(hosted, payload_key(message));
+    const hosted_node *sender = dlab_world_state(&hosted->run->trial.world, message->from);
+    dlab_json request;
+    int64_t sequence;
+    if (dlab_swarm_allows_for_copies(hosted->run->ctx->swarm) && body.at != NULL &&
+        dlab_json_parse(&hosted->reader, body.at, body.length, &hosted->memory, &request, &hosted->err) ==
+            DLAB_OK &&
+        dlab_json_int(dlab_json_get(request, "msg_id"), &sequence))
+        dlab_workload_run_note_copy(&hosted->workload_run, (int32_t)number, sender->sequence - sequence);
 }
 
 static int time_out(const client_step *step)

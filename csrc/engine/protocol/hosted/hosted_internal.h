@@ -111,9 +111,10 @@ typedef struct hosted_request {
 /* What a simulation knows of a client. */
 typedef struct hosted_client {
     int64_t since, process;
-    int64_t waited_ns; /* from when its open request was due until it was sent */
-    bool final;        /* its open request belongs to the final phase */
-    bool is_measured;  /* its open request was due between `warmup` and `duration` */
+    int64_t waited_ns;     /* from when its open request was due until it was sent */
+    uint32_t last_arrived; /* the highest id of its messages that have reached their server */
+    bool final;            /* its open request belongs to the final phase */
+    bool is_measured;      /* its open request was due between `warmup` and `duration` */
 } hosted_client;
 
 typedef struct hosted_tally {
@@ -279,6 +280,8 @@ void dlab_hosted_report_promises(const dlab_hosted *hosted, dlab_swarm_run *swar
 /* hosted_clients.c: the step of a client. */
 int dlab_hosted_client_step(dlab_hosted *hosted, uint32_t node, hosted_node *self, const dlab_input *in,
                             dlab_outputs *out);
+/* A server gets this message. Tell the workload if it is a copy of a client's request. */
+void dlab_hosted_note_arrival(dlab_hosted *hosted, const dlab_message *message);
 
 /* The trial's hook `open`: the measured requests that are under way, and 1 if some wait for a client. */
 uint64_t dlab_hosted_open_requests(void *arg, const dlab_world *world);

@@ -263,6 +263,7 @@ static int handle_server_input(dlab_hosted *hosted, hosted_node *self, const dla
 static int server_step(dlab_hosted *hosted, uint32_t node, hosted_node *self, const dlab_input *in,
                        dlab_outputs *out)
 {
+    if (in->kind == DLAB_ON_MESSAGE) dlab_hosted_note_arrival(hosted, in->message);
     hosted->step = (hosted_step){ .out = out, .self = self, .node = node };
     const int code = handle_server_input(hosted, self, in);
     hosted->step.out = NULL;

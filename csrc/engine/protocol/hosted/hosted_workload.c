@@ -191,7 +191,8 @@ static void need_request_after_restart(const dlab_hosted *hosted, dlab_workload_
     hosted->run->has_asked_restarted = has_client;
     for (size_t k = 0; k < hosted->workload_run.calls.count; k++) {
         const dlab_workload_run_call *call = &dlab_workload_run_calls(&hosted->workload_run)[k];
-        const bool has_reply = call->outcome == DLAB_HISTORY_OK || call->outcome == DLAB_HISTORY_FAIL;
+        const bool has_reply = call->outcome == DLAB_HISTORY_OK || call->outcome == DLAB_HISTORY_FAIL ||
+                               dlab_error_is_definite(call->error);
         if (has_reply && call->call >= restarted_at_ns[has_client ? (uint32_t)call->node : first]) {
             hosted->run->has_tested_restart = has_client;
             return;

@@ -114,7 +114,8 @@ static int take_reply(dlab_hosted *hosted, dlab_client *client, const dlab_messa
         /* A client that resends goes on trying, because an error in reply to one copy of a request says
          * nothing about the other copies. */
         if (!is_awaited || (result.failed && rules->retry_ns > 0)) return DLAB_OK;
-        if (!dlab_error_is_definite(code)) {
+        const bool may_have_copy = hosted->run->trial.world.net.duplicated > 0 && !is_read(client);
+        if (!dlab_error_is_definite(code) || may_have_copy) {
             give_up(client, out);
             return DLAB_OK;
         }

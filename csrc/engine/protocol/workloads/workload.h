@@ -36,6 +36,7 @@ typedef struct dlab_workload_run_call {
     uint32_t f;       /* the operation's name in the history; by default the request's type */
     dlab_value key, argument, result;
     bool hidden;     /* left out of the history and the counts; the default in SETUP */
+    bool is_copied;  /* its node may get the request twice; see dlab_workload_run_note_copy */
     bool follows_up; /* set by the driver: counted as one operation with the client's previous call */
 } dlab_workload_run_call;
 
@@ -187,6 +188,11 @@ int dlab_workload_run_invoke(dlab_workload_run *run, int32_t phase, int32_t clie
  * a result, not an error. *outcome (may be NULL) is DLAB_HISTORY_OK, _FAIL or _INFO. */
 int dlab_workload_run_reply(dlab_workload_run *run, int32_t client, int64_t now, const char *body,
                             size_t length, int32_t *outcome);
+
+/* Note that the network has duplicated a request of this client: its latest if `later` is 0, or the one after
+ * which it has made so many others. A refusal answers only one copy, so it leaves the outcome unknown. If the
+ * call has already ended, the check changes its outcome. */
+void dlab_workload_run_note_copy(dlab_workload_run *run, int32_t client, int64_t later);
 
 /* Was the client's last call a cas that was refused because the key is missing or has another value? That is
  * an answer of a working store. */
