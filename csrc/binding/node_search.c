@@ -185,18 +185,20 @@ static PyObject *explore(node_search *n, dlab_searched *s)
     return found;
 }
 
-/* Read the tuple (servers, clients, names of invariants, workload, options, settle, needed, assumptions).
- * The last is down_max, and bytes with 1 for each node that never fails. */
+/* Read the tuple (servers, clients, names of invariants, workload, options, settle, needed, assumptions, links).
+ * The assumptions are down_max, and bytes with 1 for each node that never fails. */
 static int read_setup(node_search *n, PyObject *given, dlab_searched_setup *setup)
 {
-    PyObject *names, *never_fail;
+    PyObject *names, *never_fail, *links;
     *setup = (dlab_searched_setup){ .host = { n, step, check_invariants, n->invariants } };
-    if (!PyArg_ParseTuple(given, "IIO!zzIi(IO!)", &setup->servers, &setup->clients, &PyTuple_Type, &names,
+    if (!PyArg_ParseTuple(given, "IIO!zzIi(IO!)O!", &setup->servers, &setup->clients, &PyTuple_Type, &names,
                           &setup->workload, &setup->options, &setup->settle, &setup->needed,
-                          &setup->assumptions.down_max, &PyBytes_Type, &never_fail))
+                          &setup->assumptions.down_max, &PyBytes_Type, &never_fail, &PyBytes_Type, &links))
         return -1;
     setup->assumptions.never_fail = (const unsigned char *)PyBytes_AsString(never_fail);
     setup->assumptions.never_fail_length = (size_t)PyBytes_Size(never_fail);
+    setup->links = (const unsigned char *)PyBytes_AsString(links);
+    setup->link_count = (size_t)PyBytes_Size(links);
     for (Py_ssize_t k = 0; k < PyTuple_Size(names) && k <= DLAB_SEARCHED_INVARIANTS_MAX; k++)
         if ((n->invariants[k] = dlab_py_utf8(PyTuple_GetItem(names, k))) == NULL) return -1;
     return 0;

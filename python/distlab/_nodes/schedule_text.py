@@ -61,6 +61,7 @@ class Story:
         self._time = 0.0
         self._sent = 0
         self._copy = False
+        self._follows_send = False  # a message that is lost as it is sent did not fit in flight
         self._cut = ""
         self._settling = False
         active_nodes = {node for event in events for node in event[2:4]}
@@ -71,6 +72,7 @@ class Story:
             self._time = event[0]
             self._narrate_event(*event[1:])
             self._trace(*event[1:])
+            self._follows_send = event[1] == "send"
 
     # Words
 
@@ -192,7 +194,7 @@ class Story:
         number = in_flight[-1 if kind == "send" else 0]
         reason = 0
         if kind == "drop":
-            reason = self._base["drops"].index("loss" if self._settling else "queue full")
+            reason = self._base["drops"].index("queue full" if self._follows_send else "loss")
         if kind == "deliver":
             src, to = to, src
         if kind in ("deliver", "drop") and not self._copy:

@@ -11,6 +11,7 @@ import json
 import random
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
+from operator import itemgetter
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from distlab import _core
@@ -20,6 +21,7 @@ from distlab._nodes.disk import Disk, NotPlainError, describe_non_plain
 from distlab._nodes.message import check_body, pack, unpack
 from distlab._nodes.node import Node
 from distlab._nodes.node_random import SearchedRandom
+from distlab._nodes.search_links import ORDERED, list_link_flags
 from distlab._nodes.sets import ORDER, Order, SortedFrozenset, SortedSet
 from distlab._nodes.snapshot import take_snapshot
 from distlab._nodes.stage import RESTART, START, TIMER, Stage
@@ -233,6 +235,8 @@ class ExploredStage(Stage):
         self.begin(names, len(cluster.nodes))
         self._given_forms: dict[str, object] = {}  # see `_list_changed_params`
         self.crashes = crashes
+        self.links = list_link_flags(cluster, len(names))
+        self.keeps_order = any(flags & ORDERED for flags in self.links)
         self.order = Order()
         self.compares = compares  # whether statements are compared, after the cluster's invariants
         self.disagreement: agreement.Disagreement | None = None  # of the latest check
@@ -293,7 +297,7 @@ class ExploredStage(Stage):
         """Raise a ValueError unless the step has the outcomes that it had before."""
         with suppress(ClockNeeded, StatementsNeeded):  # the step needed neither before
             outcomes = self._list_outcomes(step.event, k, local, step.src, step.text)
-            if list(map(_observable_effect, outcomes)) == list(map(_observable_effect, step.ways)):
+            if list(map(self._observable_effect, outcomes)) == list(map(self._observable_effect, step.ways)):
                 return
         raise ValueError(OUTSIDE_STATE.format(self.servers[k], self._event(step.event, step.text, step.src)))
 
@@ -311,7 +315,7 @@ class ExploredStage(Stage):
         try:
             with draws.taken_from(self.random):
                 for outcome in self._try_all_draws(event, k, local, src, text):
-                    by_effect.setdefault(_observable_effect(outcome), outcome)
+                    by_effect.setdefault(self._observable_effect(outcome), outcome)
                     thinned |= self.host.thinned
         finally:
             ORDER.reset(token)
@@ -377,7 +381,7 @@ class ExploredStage(Stage):
         caveat = SET_ORDER.format(self.classes[k].__name__)
         if caveat not in self.caveats:
             self.order.backwards = True
-            if _observable_effect(self._run_step(event, k, *step)) != _observable_effect(outcome):
+            if self._observable_effect(self._run_step(event, k, *step)) != self._observable_effect(outcome):
                 self.caveats[caveat] = None
             self.order.backwards = False
 
@@ -476,11 +480,18 @@ class ExploredStage(Stage):
         if view == len(self.views):
             self.views.append(view_key)
             self.said_in_view.append(local.said)
-        sends = tuple(sorted(outcome.sends))  # the network keeps no order
         self.tagged.append(Outcome(local, (), *outcome[2:]))
         timers = tuple(name for name, _ in local.timers)
         flags = local.down, local.is_recovering, outcome.error is not None
-        return number, view, len(self.tagged) - 1, *flags, size, timers, sends
+        return number, view, len(self.tagged) - 1, *flags, size, timers, self._sort_sends(outcome)
+
+    def _sort_sends(self, outcome: Outcome) -> tuple[tuple[int, str], ...]:
+        """Return the messages of an outcome, without any order that the network does not keep."""
+        return tuple(sorted(outcome.sends, key=itemgetter(0) if self.keeps_order else None))
+
+    def _observable_effect(self, outcome: Outcome) -> tuple[object, ...]:
+        """Return what a search can observe of an outcome: the state, the messages, and whether it failed."""
+        return outcome.local, self._sort_sends(outcome), outcome.error is not None
 
     def first_violated(self, views: Sequence[int]) -> int:
         """The index of the first invariant that these views violate, or -1."""
@@ -551,8 +562,3 @@ def _find_aliased_container(state: Mapping[str, object]) -> tuple[str, str] | No
             if isinstance(item, (list, dict, tuple)):
                 todo += item.values() if isinstance(item, dict) else item
     return None
-
-
-def _observable_effect(outcome: Outcome) -> tuple[object, ...]:
-    """Return what the search can observe of an outcome: the state, the messages, and whether it failed."""
-    return outcome.local, tuple(sorted(outcome.sends)), outcome.error is not None

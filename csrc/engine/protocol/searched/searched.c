@@ -48,7 +48,9 @@ static uint32_t message_of_action(const dlab_searched *searched, dlab_choice act
     const unsigned kind = dlab_choice_kind(action);
     if (kind == CHOICE_ASK) return 0;
     if (kind == DLAB_CHOICE_TIMER) return dlab_searched_named(searched, action);
-    if (kind != DLAB_CHOICE_DELIVER && kind != DLAB_CHOICE_REQUEST && kind < CHOICE_COPY) return 0;
+    if (kind != DLAB_CHOICE_DELIVER && kind != DLAB_CHOICE_DROP && kind != DLAB_CHOICE_REQUEST &&
+        kind < CHOICE_COPY)
+        return 0;
     return dlab_searched_named(searched, dlab_choice_of(DLAB_CHOICE_DELIVER, action));
 }
 
@@ -56,7 +58,8 @@ static uint32_t message_of_action(const dlab_searched *searched, dlab_choice act
 static bool is_cut(const world *current, const message *stored)
 {
     const uint32_t node = (current->cut & (DEAF - 1u)) - 1;
-    return current->cut != 0 && (stored->to == node || ((current->cut & DEAF) == 0 && stored->from == node));
+    return current->cut != 0 && stored->from != stored->to &&
+           (stored->to == node || ((current->cut & DEAF) == 0 && stored->from == node));
 }
 
 /* List the crashes and partitions that the budgets still allow, and the end of the current partition. */
@@ -99,6 +102,27 @@ static uint32_t offer_requests(dlab_searched *searched, const world *current, dl
     return 1;
 }
 
+/* Is the message at this place in flight the first of those that are equal, or that share an ordered link? */
+static bool is_first(const dlab_searched *searched, const uint32_t *flight, uint32_t place)
+{
+    return place == 0 || flight_key(searched, flight[place]) != flight_key(searched, flight[place - 1]);
+}
+
+/* List the messages that can be lost now, where that differs from never arriving. */
+static uint32_t offer_losses(const dlab_searched *searched, const world *current, dlab_choice *out)
+{
+    const uint32_t *flight = flight_of(searched, current);
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < current->messages; i++) {
+        const message *stored = message_at(searched, flight[i]);
+        if (!is_awaited(searched, stored) || !is_first(searched, flight, i)) continue;
+        if (!link_is(searched, stored, DLAB_SEARCHED_RELIABLE) || is_down(searched, current, stored->to) ||
+            (is_cut(current, stored) && !link_is(searched, stored, DLAB_SEARCHED_LOSSLESS)))
+            out[count++] = dlab_choice_of(DLAB_CHOICE_DROP, stored->choice);
+    }
+    return count;
+}
+
 /* The ordinary actions come first: messages, then the servers' own actions, requests, duplicates and
  * faults. */
 static uint32_t actions(const dlab_machine *machine, const void *state, dlab_choice *out)
@@ -107,6 +131,7 @@ static uint32_t actions(const dlab_machine *machine, const void *state, dlab_cho
     const world *current = state;
     const uint32_t *flight = flight_of(searched, current);
     uint32_t count = 0;
+    if ((current->cut & OVERFULL) != 0) return 0;
     /* After the first half of a request, only its second half may follow. */
     if ((current->cut & ASKING) != 0) return dlab_searched_offer(searched, current, out);
     /* The servers start one after another, before anything else happens. */
@@ -116,9 +141,10 @@ static uint32_t actions(const dlab_machine *machine, const void *state, dlab_cho
     }
     for (uint32_t i = 0; i < current->messages; i++) {
         const message *stored = message_at(searched, flight[i]);
-        if ((i == 0 || flight[i] != flight[i - 1]) && !is_down(searched, current, stored->to) &&
+        if (is_first(searched, flight, i) && !is_down(searched, current, stored->to) &&
             !is_cut(current, stored) &&
-            !is_prunable(searched, current, DLAB_SEARCHED_MESSAGE, stored->to, flight[i]))
+            (is_awaited(searched, stored) ||
+             !is_prunable(searched, current, DLAB_SEARCHED_MESSAGE, stored->to, flight[i])))
             out[count++] = stored->choice;
     }
     const uint32_t deliveries = count;
@@ -130,8 +156,11 @@ static uint32_t actions(const dlab_machine *machine, const void *state, dlab_cho
         if (node->down != 0) out[count++] = dlab_choice_at(DLAB_CHOICE_RESTART, i, 0);
     }
     count += offer_requests(searched, current, out + count);
-    for (uint32_t i = 0; i < deliveries && current->duplicates > 0; i++)
-        out[count++] = dlab_choice_of(CHOICE_COPY, out[i]);
+    for (uint32_t i = 0; i < deliveries && current->duplicates > 0; i++) {
+        const message *stored = message_at(searched, dlab_searched_named(searched, out[i]));
+        if (stored->from != stored->to) out[count++] = dlab_choice_of(CHOICE_COPY, out[i]);
+    }
+    count += offer_losses(searched, current, out + count);
     return count + offer_faults(searched, current, out + count);
 }
 
@@ -224,6 +253,10 @@ static int step(const dlab_machine *machine, void *state, dlab_choice action, dl
     case DLAB_CHOICE_DELIVER:
         remove_message(searched, current, number);
         return dlab_searched_run(searched, current, DLAB_SEARCHED_MESSAGE, node, number, chooser);
+    case DLAB_CHOICE_DROP:
+        remove_message(searched, current, number);
+        dlab_searched_record(searched, DLAB_SEARCHED_LOST, node, number, 0);
+        return DLAB_OK;
     case CHOICE_COPY:
         current->duplicates--;
         dlab_searched_record(searched, DLAB_SEARCHED_COPY, node, number, 0);
@@ -300,7 +333,8 @@ static void describe(const dlab_machine *machine, dlab_choice action, char *text
         (void)snprintf(text, size, "the timer %.*s of %s fires", (int)stored->length, stored->text,
                        name_of(searched, stored->to, to));
     else
-        (void)snprintf(text, size, "%s%s gets %sfrom %s: %.*s", prefix, name_of(searched, stored->to, to),
+        (void)snprintf(text, size, "%s%s %s %sfrom %s: %.*s", prefix, name_of(searched, stored->to, to),
+                       kind == DLAB_CHOICE_DROP ? "never gets" : "gets",
                        is_duplication(action) ? "a copy " : "", name_of(searched, stored->from, from),
                        (int)stored->length, stored->text);
 }
@@ -324,7 +358,8 @@ static bool fault(const dlab_machine *machine, dlab_choice action)
 {
     const unsigned kind = dlab_choice_kind(action);
     (void)machine;
-    return kind == DLAB_CHOICE_CRASH || kind == DLAB_CHOICE_FAULT || is_duplication(action);
+    return kind == DLAB_CHOICE_CRASH || kind == DLAB_CHOICE_FAULT || kind == DLAB_CHOICE_DROP ||
+           is_duplication(action);
 }
 
 /* --- Opening */
@@ -337,7 +372,9 @@ static int check_setup(const dlab_searched_setup *setup, const dlab_scope *scope
     if (setup->clients > DLAB_SEARCHED_CLIENTS_MAX)
         return dlab_fail(err, DLAB_ERANGE, "a search takes at most %d clients, not %u",
                          DLAB_SEARCHED_CLIENTS_MAX, setup->clients);
-    return DLAB_CHECK(err, scope->in_flight <= FLIGHT_MAX && scope->operations <= SCRIPT_MAX - SETUPS_MAX);
+    const size_t nodes = setup->servers + setup->clients + DLAB_STORE_COUNT;
+    return DLAB_CHECK(err, setup->link_count == nodes * nodes && scope->in_flight <= FLIGHT_MAX &&
+                               scope->operations <= SCRIPT_MAX - SETUPS_MAX);
 }
 
 static int list_invariants(dlab_searched *searched)
@@ -385,7 +422,7 @@ static void lay_out(dlab_searched *searched)
                         .config = searched,
                         .size = (sizeof(world) + 4 * (size_t)(searched->messages_at + in_flight) + 7) &
                                 ~(size_t)7,
-                        .actions_max = 2 * (in_flight + searched->setup.clients * OFFERS_MAX) +
+                        .actions_max = in_flight + 2 * (in_flight + searched->setup.clients * OFFERS_MAX) +
                                        servers * (DLAB_SEARCHED_TIMERS_MAX + 4) + 1,
                         .processes = searched->nodes * (searched->nodes + 1),
                         .init = init,

@@ -1,5 +1,5 @@
 /* Hosted nodes as a machine for the explorer. The scope means what it means in cluster.h: any message may
- * arrive next, late or never, any timer may fire, and faults have budgets.
+ * arrive next, late or never, any timer may fire, and faults have budgets. The setup's `links` restrict that.
  *
  * The host identifies a server's state by a number, its incarnation, which stands for memory, disk and
  * timers. The host is asked once for each different incarnation and input, and answers with every outcome
@@ -12,8 +12,7 @@
  * because an acceptable history stays acceptable if its operations take longer.
  *
  * Every history is checked. If the workload has final reads, every state is also checked by letting the
- * cluster settle and then making those reads. To settle means that messages in flight are lost, faults end,
- * and all timers fire a few times while every new message arrives.
+ * cluster settle and then making those reads. To settle means that messages in flight are lost, or arrive if their link is reliable, faults end, and all timers fire a few times while every new message arrives.
  *
  * Nodes are numbered as in hosted.h: servers, clients, services. One thread at a time uses a
  * dlab_searched. */
@@ -56,6 +55,13 @@ enum {
 #define X(code, name) DLAB_SEARCHED_##code,
     DLAB_SEARCHED_EVENTS(X)
 #undef X
+};
+
+/* What is assumed of a link. That of a node to itself is always reliable and lossless, and has no copies. */
+enum {
+    DLAB_SEARCHED_ORDERED = 1,  /* only its oldest message can arrive */
+    DLAB_SEARCHED_RELIABLE = 2, /* it loses messages only in a partition, or while their receiver is down */
+    DLAB_SEARCHED_LOSSLESS = 4  /* a partition only holds them back */
 };
 
 typedef struct dlab_searched dlab_searched;
@@ -103,6 +109,8 @@ typedef struct dlab_searched_setup {
     /* Final reads follow exactly this many operations, all answered. With -1 they follow any operation. */
     int32_t needed;
     dlab_assumptions assumptions;
+    const unsigned char *links; /* flags for each sender and receiver, [from][to] */
+    size_t link_count;
 } dlab_searched_setup;
 
 /* Open a machine with the scope, options and memory of `search`. Close *searched even if this fails. */

@@ -38,9 +38,9 @@ static uint32_t keep_sorted(dlab_searched *searched, past event)
 
 /* Add a client's call or reply to the history, and flip whether that client is waiting. */
 static int add_to_history(dlab_searched *searched, world *current, uint32_t client, int32_t phase,
-                          uint32_t number)
+                          uint32_t number, bool is_copied)
 {
-    const past event = { current->past, number, client, (uint32_t)phase };
+    const past event = { current->past, number, client, (uint16_t)phase, is_copied };
     current->waiting ^= UINT32_C(1) << client;
     if (searched->told != NULL &&
         dlab_rows_push(&searched->times, &searched->store.memory, &searched->err, searched->now))
@@ -61,7 +61,7 @@ int dlab_searched_ask(dlab_searched *searched, world *current, uint32_t client, 
         dlab_searched_put_in_flight(searched, current, number);
         dlab_searched_record(searched, DLAB_SEARCHED_COPY, 0, number, 0);
     }
-    if (add_to_history(searched, current, client, phase, number)) return searched->err.code;
+    if (add_to_history(searched, current, client, phase, number, copy)) return searched->err.code;
     return dlab_searched_run(searched, current, DLAB_SEARCHED_MESSAGE, client % searched->setup.servers,
                              number, chooser);
 }
@@ -85,7 +85,7 @@ int dlab_searched_receive(dlab_searched *searched, world *current, uint32_t clie
     if (!is_waiting(current, client)) return DLAB_OK;
     if (number != 0 && message_at(searched, number)->in_reply_to != requests_made(searched, current)[client])
         return DLAB_OK;
-    return add_to_history(searched, current, client, 0, number);
+    return add_to_history(searched, current, client, 0, number, false);
 }
 
 /* --- The workload's check */
@@ -105,11 +105,14 @@ int dlab_searched_catch_up(dlab_searched *searched, replayed_run *replayed, uint
     if (event->message == 0)
         return dlab_workload_run_reply(&replayed->workload_run, (int32_t)event->client, now, NULL, 0, NULL);
     const message *stored = message_at(searched, event->message);
-    if (is_call(searched, event))
-        return dlab_workload_run_invoke(&replayed->workload_run, (int32_t)event->phase,
-                                        (int32_t)event->client, now, stored->text, stored->length);
-    return dlab_workload_run_reply(&replayed->workload_run, (int32_t)event->client, now, stored->text,
-                                   stored->length, NULL);
+    dlab_workload_run *run = &replayed->workload_run;
+    if (!is_call(searched, event))
+        return dlab_workload_run_reply(run, (int32_t)event->client, now, stored->text, stored->length, NULL);
+    if (dlab_workload_run_invoke(run, event->phase, (int32_t)event->client, now, stored->text,
+                                 stored->length))
+        return searched->err.code;
+    if (event->is_copied) dlab_workload_run_note_copy(run, (int32_t)event->client, 0);
+    return DLAB_OK;
 }
 
 /* Let the workload check the history up to this event. Returns the violated invariant, or -1. */
@@ -227,7 +230,7 @@ static void settle(dlab_searched *searched, world *current, replayed_run *replay
 }
 
 /* Let a copy of the state settle without faults, and return the invariant that it then violates, or -1. The
- * messages in flight are lost. */
+ * messages in flight are lost, unless their link is reliable. */
 static int check_settled(dlab_searched *searched, const world *from)
 {
     world *current = dlab_memory_zeroed(&searched->store.memory, searched->machine.size, &searched->err);
@@ -236,8 +239,12 @@ static int check_settled(dlab_searched *searched, const world *from)
     memcpy(current, from, sizeof *current + 4 * searched->messages_at);
     current->messages = current->crashes = 0;
     dlab_searched_record(searched, DLAB_SEARCHED_SETTLE, 0, 0, 0);
-    for (uint32_t i = 0; i < from->messages; i++)
-        dlab_searched_record(searched, DLAB_SEARCHED_LOST, 0, flight_of(searched, from)[i], 0);
+    for (uint32_t i = 0; i < from->messages; i++) {
+        const uint32_t number = flight_of(searched, from)[i];
+        if (link_is(searched, message_at(searched, number), DLAB_SEARCHED_RELIABLE))
+            (void)dlab_rows_push(&searched->queue, &searched->store.memory, &searched->err, number);
+        else dlab_searched_record(searched, DLAB_SEARCHED_LOST, 0, number, 0);
+    }
     if (current->cut != 0)
         dlab_searched_record(searched, DLAB_SEARCHED_HEAL, (current->cut & (DEAF - 1u)) - 1, 0, 0);
     searched->settling = true;
@@ -319,8 +326,14 @@ int dlab_searched_check(dlab_searched *searched, const world *current)
     if (broken < 0 && current->past != 0)
         broken = check_memoized(searched, current, key_of(ASK_PAST, current->past, 0), check_past);
     if (broken >= 0 || !searched->report.settles || !may_settle(searched, current)) return broken;
+    if ((current->cut & OVERFULL) != 0) return -1;
     const size_t skipped = offsetof(world, raised);
-    const uint64_t fingerprint = dlab_fingerprint64((const char *)current + skipped,
-                                                    sizeof *current - skipped + 4 * searched->messages_at);
+    uint64_t fingerprint = dlab_fingerprint64((const char *)current + skipped,
+                                              sizeof *current - skipped + 4 * searched->messages_at);
+    for (uint32_t i = 0; i < current->messages; i++) {
+        const uint32_t number = flight_of(searched, current)[i];
+        if (link_is(searched, message_at(searched, number), DLAB_SEARCHED_RELIABLE))
+            fingerprint = key_of(0, fingerprint, number);
+    }
     return check_memoized(searched, current, key_of(ASK_SETTLED, fingerprint, 0), check_settled);
 }

@@ -18,7 +18,8 @@ enum {
     FIRST_STORE_COIN = DLAB_COIN_OWN + 1, /* DLAB_COIN_OWN itself chooses a step's outcome */
     STEP_NS = 1000000,
     DEAF = 32,
-    ASKING = 64 /* added to `cut` between the halves of a request */
+    ASKING = 64,   /* added to `cut` between the halves of a request */
+    OVERFULL = 128 /* added to `cut` if a message neither fits in flight nor may be lost; the schedule ends */
 };
 
 /* Besides DLAB_CHOICE_REQUEST, a request may arrive twice (COPY), follow a timeout of the previous one
@@ -63,7 +64,8 @@ typedef struct effects {
 /* One event of the clients' history, which is a list linked from the last event. */
 typedef struct past {
     uint32_t before, message; /* the previous event; the message, or 0 if the client gave up */
-    uint32_t client, phase;
+    uint32_t client;
+    uint16_t phase, is_copied;
 } past;
 
 /* A run of the workload, with the history that has been replayed into it. */
@@ -74,7 +76,7 @@ typedef struct replayed_run {
 } replayed_run;
 
 /* A state. Its length covers only the existing servers and the messages in flight, which are sorted by
- * name. */
+ * name, or on an ordered link by age. */
 typedef struct world {
     uint8_t timeouts, operations, crashes, duplicates, partitions; /* remaining budgets */
     /* the isolated server + 1; plus DEAF if it can still send */
@@ -158,6 +160,25 @@ static inline uint32_t *flight_of(const dlab_searched *searched, const world *cu
 static inline bool is_down(const dlab_searched *searched, const world *current, uint32_t node)
 {
     return node < searched->setup.servers && server_of(searched, current, node)->down != 0;
+}
+static inline bool link_is(const dlab_searched *searched, const message *stored, unsigned flag)
+{
+    const unsigned of_own = stored->from == stored->to ? DLAB_SEARCHED_RELIABLE | DLAB_SEARCHED_LOSSLESS : 0;
+    return ((searched->setup.links[stored->from * searched->nodes + stored->to] | of_own) & flag) != 0;
+}
+/* Does it matter whether this message is lost or only never arrives? It does if the message blocks its link, or
+ * would arrive when the cluster settles. */
+static inline bool is_awaited(const dlab_searched *searched, const message *stored)
+{
+    return link_is(searched, stored, DLAB_SEARCHED_ORDERED) ||
+           (searched->report.settles && link_is(searched, stored, DLAB_SEARCHED_RELIABLE));
+}
+/* The key by which messages in flight are sorted. All those of an ordered link have the same. */
+static inline uint64_t flight_key(const dlab_searched *searched, uint32_t number)
+{
+    const message *stored = message_at(searched, number);
+    return link_is(searched, stored, DLAB_SEARCHED_ORDERED) ? (uint64_t)stored->from << 16 | stored->to
+                                                            : stored->choice;
 }
 static inline bool is_call(const dlab_searched *searched, const past *history)
 {

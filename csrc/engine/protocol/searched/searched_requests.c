@@ -190,11 +190,24 @@ static bool may_choose(const dlab_searched *searched, const world *current, uint
            requests_made(searched, current)[client - servers] > searched->setups[client - servers];
 }
 
+/* Would the client's next request overtake a copy of its last one, although their link is ordered? */
+static bool would_overtake(const dlab_searched *searched, const world *current, uint32_t client)
+{
+    for (uint32_t i = 0; i < current->messages; i++) {
+        const message *stored = message_at(searched, flight_of(searched, current)[i]);
+        if (stored->from == searched->setup.servers + client &&
+            link_is(searched, stored, DLAB_SEARCHED_ORDERED))
+            return true;
+    }
+    return false;
+}
+
 /* List the actions by which one client sends its next request, and return their number. */
 static uint32_t offer_to(dlab_searched *searched, const world *current, uint32_t client, bool copy,
                          dlab_choice *out)
 {
     unsigned kind = copy ? CHOICE_REQUEST_COPY : DLAB_CHOICE_REQUEST;
+    if (would_overtake(searched, current, client)) return 0;
     if (searched->alphabet == NULL || sets_up(searched, current, client)) {
         const uint32_t number = dlab_searched_scripted(searched, current, client);
         if (number != 0) *out = dlab_choice_of(kind, message_at(searched, number)->choice);

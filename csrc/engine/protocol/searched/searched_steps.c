@@ -164,11 +164,11 @@ const effects *dlab_searched_effects(dlab_searched *s, const world *current, uns
 void dlab_searched_put_in_flight(const dlab_searched *searched, world *current, uint32_t number)
 {
     DLAB_INSERT_SORTED(flight_of(searched, current), current->messages++, number, other,
-                       message_at(searched, other)->choice > message_at(searched, number)->choice);
+                       flight_key(searched, other) > flight_key(searched, number));
 }
 
 /* Send messages. Clients get theirs at once. If the others do not all fit in flight, all are lost, as in
- * cluster.c. */
+ * cluster.c, unless that would show on a reliable link. */
 static int send_messages(dlab_searched *searched, world *current, const uint32_t *sends, uint32_t count)
 {
     int64_t needed = current->messages;
@@ -176,13 +176,18 @@ static int send_messages(dlab_searched *searched, world *current, const uint32_t
     for (uint32_t k = 0; k < count; k++) needed += !is_client(searched, message_at(searched, sends[k])->to);
     for (uint32_t k = 0; k < count && code == DLAB_OK; k++) {
         dlab_searched_record(searched, DLAB_SEARCHED_SEND, 0, sends[k], 0);
-        if (is_client(searched, message_at(searched, sends[k])->to)) {
-            code = dlab_searched_receive(
-                searched, current, message_at(searched, sends[k])->to - searched->setup.servers, sends[k]);
+        const message *stored = message_at(searched, sends[k]);
+        if (is_client(searched, stored->to)) {
+            code = dlab_searched_receive(searched, current, stored->to - searched->setup.servers, sends[k]);
         } else if (searched->settling) {
             code = dlab_rows_push(&searched->queue, &searched->store.memory, &searched->err, sends[k]);
         } else if (needed <= searched->scope.in_flight) {
             dlab_searched_put_in_flight(searched, current, sends[k]);
+        } else if (is_awaited(searched, stored) && link_is(searched, stored, DLAB_SEARCHED_RELIABLE)) {
+            searched->report.crowded = true;
+            if (current->messages < searched->scope.in_flight)
+                dlab_searched_put_in_flight(searched, current, sends[k]);
+            else current->cut |= OVERFULL;
         } else {
             searched->report.crowded = true;
             dlab_searched_record(searched, DLAB_SEARCHED_LOST, 0, sends[k], 0);

@@ -24,6 +24,7 @@ REASONS = {  # why a built-in parameter has no effect, by its name or else by it
     "stop_on_violation": "a schedule ends at its first violation",
     **dict.fromkeys(("corrupt", "checksum"), "no message is corrupted"),
     **dict.fromkeys(("crash_disk", "Disks"), "disks are instant and never fail"),
+    "links": "only the ordering and the loss between numbered nodes count",
     "Network": "every delay, order and loss of messages is tried",
     "Clocks": "a clock moves only when a timer of its node fires",
 }
@@ -75,13 +76,20 @@ def untried(cluster: Cluster, tried: Mapping[str, str], keywords: Collection[str
     return f"The default scope is small: no schedule had {join_words(missing, 'or')}." if missing else ""
 
 
+def list_kept_settings(settings: Mapping[str, object]) -> list[str]:
+    """Return the names of those settings of the network that restrict what a search tries."""
+    has_loss_effect = settings.get("loss") == 0 or settings.get("ordering") == "fifo"
+    return ["ordering", "loss"] if has_loss_effect else ["ordering"]
+
+
 def ignored_settings(cluster: Cluster, report: Requests, operations: int) -> dict[str, str]:
     """The settings of the cluster that the search does not follow, each with the reason."""
     groups = {field.name: field.group or "" for field in cluster.model.fields}
+    kept = ["clients", *list_kept_settings(cluster.values())]
     ignored = {
         name: REASONS.get(name) or REASONS.get(groups[name], NO_TIME)
         for name, value in cluster.settings.items()
-        if name != "clients" and value is not None
+        if name not in kept and value is not None
     }
     if cluster.workload is None and cluster.settings.get("clients"):
         ignored["clients"] = "there is no workload"

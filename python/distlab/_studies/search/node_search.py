@@ -210,7 +210,7 @@ def _split_settings(cluster: Cluster, keywords: dict[str, Any]) -> tuple[Cluster
     """Apply the cluster's keywords to it. Return the new cluster, and the search settings as text."""
     search_fields = settings_of_a_search()
     cluster_keywords = [*cluster.params, *cluster.options, "nodes", "clients", "workload", "invariants"]
-    cluster_keywords += promises.KEYWORDS
+    cluster_keywords += [*promises.KEYWORDS, *node_coverage.list_kept_settings(cluster.settings | keywords)]
     for name, value in keywords.items():
         if name in REFUSED and value:
             raise ValueError(f"{name} cannot be used with a cluster: {REFUSED[name]}")
@@ -319,7 +319,16 @@ def search(
         stage = ExploredStage(cluster, names, crashes=crashes, timed=timed, compares=compares)
         invariant_names = (*invariants, agreement.INVARIANT) if compares else invariants
         assumptions = promises.assumptions_for_core(cluster)
-        setup = (nodes, clients, invariant_names, *cluster.exam(), settle, request_count, assumptions)
+        setup = (
+            nodes,
+            clients,
+            invariant_names,
+            *cluster.exam(),
+            settle,
+            request_count,
+            assumptions,
+            stage.links,
+        )
         try:
             outcome = _core.search_nodes(stage, setup, texts | {"strategy": strategy}, **core_options)
             break
