@@ -185,8 +185,8 @@ static PyObject *explore(node_search *n, dlab_searched *s)
     return found;
 }
 
-/* Read the tuple (servers, clients, names of invariants, workload, options, settle, needed, assumptions, links).
- * The assumptions are down_max, and bytes with 1 for each node that never fails. */
+/* Read the tuple (servers, clients, names of invariants, workload, options, settle, needed, assumptions,
+ * links). The assumptions are down_max, and bytes with 1 for each node that never fails. */
 static int read_setup(node_search *n, PyObject *given, dlab_searched_setup *setup)
 {
     PyObject *names, *never_fail, *links;

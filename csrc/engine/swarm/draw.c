@@ -406,7 +406,8 @@ static size_t earliest_intent(const dlab_swarm_run *run)
     return first;
 }
 
-/* The name of the random numbers for a timer that fires now. Jumps of clocks and the faults of the world's plan do not change it. */
+/* The name of the random numbers for a timer that fires now. Jumps of clocks and the faults of the world's
+ * plan do not change it. */
 static uint32_t next_draws(const dlab_swarm_run *run)
 {
     return (uint32_t)low_bits(run->taken.count - run->clocks.jumps - run->given_steps, STEP_BITS);

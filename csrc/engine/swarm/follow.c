@@ -1,9 +1,10 @@
 /* See internal.h. A run that follows a script, from which any steps may have been deleted.
  *
  * Whatever the script says, the run is one that the world could have had. A message arrives only after it was
- * sent and has had its least delay, and a link that keeps the order does so. One from a node to itself is never lost or late. A timer never fires early. It
- * fires late only if its node is no server or may be paused, and then before the node takes any other step.
- * Steps that are not possible are left out, and steps that must happen are added. */
+ * sent and has had its least delay, and a link that keeps the order does so. One from a node to itself is
+ * never lost or late. A timer never fires early. It fires late only if its node is no server or may be
+ * paused, and then before the node takes any other step. Steps that are not possible are left out, and steps
+ * that must happen are added. */
 #include "engine/sim/assumptions.h"
 #include "engine/swarm/internal.h"
 

@@ -1,7 +1,7 @@
 /* What the files of the swarm share: search.c (the runs), run.c (what any run does in its world), draw.c (a
  * run that draws its faults), handover.c (one that deposes each leader in turn), follow.c (a run
- * that follows a script), given_faults.c, shorten.c, outline.c (a script without its ticks), and schedule.c (a script as a
- * list of choices).
+ * that follows a script), given_faults.c, shorten.c, outline.c (a script without its ticks), and schedule.c
+ * (a script as a list of choices).
  *
  * The swarm picks each event of the world. Deliveries, timers and faults are steps, and a run records
  * them as a script. All other events, such as the end of a write, happen by themselves when they are due, and

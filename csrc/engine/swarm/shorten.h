@@ -61,7 +61,8 @@ bool dlab_swarm_replay_fails_alike(shortener *s, const swarm_recipe *recipe, con
 /* Shorten the run that has just failed, and keep its script if it is the shortest so far. */
 void dlab_swarm_shorten_run(shortener *s);
 
-/* Delete steps from the shortest script until a replay needs each of them, or WORK_MIN more steps are spent. */
+/* Delete steps from the shortest script until a replay needs each of them, or WORK_MIN more steps are
+ * spent. */
 void dlab_swarm_delete_single_steps(shortener *s);
 
 #endif

@@ -9,7 +9,7 @@ from __future__ import annotations
 import inspect
 import json
 import random
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from operator import itemgetter
 from typing import TYPE_CHECKING, Any, NamedTuple
@@ -23,7 +23,7 @@ from distlab._nodes.node import Node
 from distlab._nodes.node_random import SearchedRandom
 from distlab._nodes.search_links import ORDERED, list_link_flags
 from distlab._nodes.sets import ORDER, Order, SortedFrozenset, SortedSet
-from distlab._nodes.snapshot import take_snapshot
+from distlab._nodes.snapshot import find_aliased_container, take_snapshot
 from distlab._nodes.stage import RESTART, START, TIMER, Stage
 from distlab._nodes.task_ending import end_node
 
@@ -422,7 +422,7 @@ class ExploredStage(Stage):
         if (
             state != local.state
             and not self.shares
-            and (aliased := _find_aliased_container(vars(self.nodes[k])))
+            and (aliased := find_aliased_container(vars(self.nodes[k])))
         ):
             self.shares, self.caveats[SHARED.format(self.classes[k].__name__, *aliased)] = True, None
         after = NodeState(
@@ -544,21 +544,3 @@ def _make_comparable(value: object) -> bytes | str:
 def _add_statements(said: frozenset[str], statements: Sequence[str]) -> frozenset[str]:
     """Return `said` with these statements added; the same object if none is new, so that states share it."""
     return said if said.issuperset(statements) else said.union(statements)
-
-
-def _find_aliased_container(state: Mapping[str, object]) -> tuple[str, str] | None:
-    """Find a list, dict or set that occurs twice in a state.
-
-    Return its type's name and the attribute in which it occurs the second time, or None.
-    """
-    seen = set()
-    for name, value in state.items():
-        todo = [value]
-        for item in todo:
-            if isinstance(item, (list, dict, set)):
-                if id(item) in seen:
-                    return type(item).__name__, name
-                seen.add(id(item))
-            if isinstance(item, (list, dict, tuple)):
-                todo += item.values() if isinstance(item, dict) else item
-    return None

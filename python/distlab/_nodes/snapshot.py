@@ -300,3 +300,21 @@ def _without_name_mangling(attributes: dict[str, Any], kind: type) -> dict[str, 
         source_name = name[name.index("__", 1) :] if is_mangled else name
         renamed[name if source_name in renamed else source_name] = value
     return renamed
+
+
+def find_aliased_container(state: dict[str, object]) -> tuple[str, str] | None:
+    """Find a list, dict or set that occurs twice in a state.
+
+    Return its type's name and the attribute in which it occurs the second time, or None.
+    """
+    seen = set()
+    for name, value in state.items():
+        todo = [value]
+        for item in todo:
+            if isinstance(item, (list, dict, set)):
+                if id(item) in seen:
+                    return type(item).__name__, name
+                seen.add(id(item))
+            if isinstance(item, (list, dict, tuple)):
+                todo += item.values() if isinstance(item, dict) else item
+    return None

@@ -44,14 +44,6 @@ static uint64_t outline(const dlab_machine *machine, const void *state)
 
 /* --- Choices */
 
-/* Does the current partition block this message? With the flag DEAF, the isolated node can still send. */
-static bool is_cut(const head *header, uint64_t message)
-{
-    const uint32_t node = (header->cut & (DEAF - 1u)) - 1;
-    return header->cut != 0 && sender(message) != receiver(message) &&
-           (receiver(message) == node || ((header->cut & DEAF) == 0 && sender(message) == node));
-}
-
 /* All clocks may tick together only if no timer is overdue. */
 static bool may_all_tick(const dlab_cluster *cluster, const void *state)
 {

@@ -217,4 +217,12 @@ bool dlab_past_is_linearizable(const past *history);
 /* cluster_crashes.c: do the budget and the core's assumptions let this server crash now? */
 bool dlab_cluster_may_crash(const dlab_cluster *cluster, const head *header, uint32_t node);
 
+/* Does the current partition block this message? With the flag DEAF, the isolated node can still send. */
+static inline bool is_cut(const head *header, uint64_t message)
+{
+    const uint32_t node = (header->cut & (DEAF - 1u)) - 1;
+    return header->cut != 0 && sender(message) != receiver(message) &&
+           (receiver(message) == node || ((header->cut & DEAF) == 0 && sender(message) == node));
+}
+
 #endif

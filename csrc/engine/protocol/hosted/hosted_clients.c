@@ -321,7 +321,8 @@ static int end_request(const client_step *step, dlab_piece *reply)
     return hosted->err.code;
 }
 
-/* A request that a later one has overtaken counts as a copy too. Its client has given up, so it is the same. */
+/* A request that a later one has overtaken counts as a copy too. Its client has given up, so it is the
+ * same. */
 void dlab_hosted_note_arrival(dlab_hosted *hosted, const dlab_message *message)
 {
     const uint32_t number = message->from - hosted->servers;

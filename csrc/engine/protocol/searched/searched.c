@@ -30,38 +30,6 @@ static uint64_t outline(const dlab_machine *machine, const void *state)
 
 /* --- Choices */
 
-/* Does this action duplicate a message or a request? */
-static bool is_duplication(dlab_choice action)
-{
-    const unsigned kind = dlab_choice_kind(action);
-    return kind == CHOICE_COPY || kind == CHOICE_REQUEST_COPY || kind == CHOICE_GIVE_UP_COPY;
-}
-
-static bool gives_up(dlab_choice action)
-{
-    return dlab_choice_kind(action) == CHOICE_GIVE_UP || dlab_choice_kind(action) == CHOICE_GIVE_UP_COPY;
-}
-
-/* The number of the message or timer of an action, or 0 if it has none. */
-static uint32_t message_of_action(const dlab_searched *searched, dlab_choice action)
-{
-    const unsigned kind = dlab_choice_kind(action);
-    if (kind == CHOICE_ASK) return 0;
-    if (kind == DLAB_CHOICE_TIMER) return dlab_searched_named(searched, action);
-    if (kind != DLAB_CHOICE_DELIVER && kind != DLAB_CHOICE_DROP && kind != DLAB_CHOICE_REQUEST &&
-        kind < CHOICE_COPY)
-        return 0;
-    return dlab_searched_named(searched, dlab_choice_of(DLAB_CHOICE_DELIVER, action));
-}
-
-/* Does the current partition block this message? With the flag DEAF, the isolated server can still send. */
-static bool is_cut(const world *current, const message *stored)
-{
-    const uint32_t node = (current->cut & (DEAF - 1u)) - 1;
-    return current->cut != 0 && stored->from != stored->to &&
-           (stored->to == node || ((current->cut & DEAF) == 0 && stored->from == node));
-}
-
 /* List the crashes and partitions that the budgets still allow, and the end of the current partition. */
 static uint32_t offer_faults(const dlab_searched *searched, const world *current, dlab_choice *out)
 {
@@ -100,12 +68,6 @@ static uint32_t offer_requests(dlab_searched *searched, const world *current, dl
     if (count == 0 || !searched->halves) return count;
     *out = dlab_choice_at(CHOICE_ASK, searched->setup.servers, current->operations);
     return 1;
-}
-
-/* Is the message at this place in flight the first of those that are equal, or that share an ordered link? */
-static bool is_first(const dlab_searched *searched, const uint32_t *flight, uint32_t place)
-{
-    return place == 0 || flight_key(searched, flight[place]) != flight_key(searched, flight[place - 1]);
 }
 
 /* List the messages that can be lost now, where that differs from never arriving. */

@@ -12,7 +12,8 @@
  * because an acceptable history stays acceptable if its operations take longer.
  *
  * Every history is checked. If the workload has final reads, every state is also checked by letting the
- * cluster settle and then making those reads. To settle means that messages in flight are lost, or arrive if their link is reliable, faults end, and all timers fire a few times while every new message arrives.
+ * cluster settle and then making those reads. To settle means that messages in flight are lost, or arrive if
+ * their link is reliable, faults end, and all timers fire a few times while every new message arrives.
  *
  * Nodes are numbered as in hosted.h: servers, clients, services. One thread at a time uses a
  * dlab_searched. */

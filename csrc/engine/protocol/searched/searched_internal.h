@@ -166,8 +166,8 @@ static inline bool link_is(const dlab_searched *searched, const message *stored,
     const unsigned of_own = stored->from == stored->to ? DLAB_SEARCHED_RELIABLE | DLAB_SEARCHED_LOSSLESS : 0;
     return ((searched->setup.links[stored->from * searched->nodes + stored->to] | of_own) & flag) != 0;
 }
-/* Does it matter whether this message is lost or only never arrives? It does if the message blocks its link, or
- * would arrive when the cluster settles. */
+/* Does it matter whether this message is lost or only never arrives? It does if the message blocks its link,
+ * or would arrive when the cluster settles. */
 static inline bool is_awaited(const dlab_searched *searched, const message *stored)
 {
     return link_is(searched, stored, DLAB_SEARCHED_ORDERED) ||
@@ -252,5 +252,43 @@ int dlab_searched_check(dlab_searched *searched, const world *current);
 
 /* searched_steps.c: do the budget and the assumptions let this server crash now? */
 bool dlab_searched_may_crash(const dlab_searched *searched, const world *current, uint32_t node);
+
+/* Does this action duplicate a message or a request? */
+static inline bool is_duplication(dlab_choice action)
+{
+    const unsigned kind = dlab_choice_kind(action);
+    return kind == CHOICE_COPY || kind == CHOICE_REQUEST_COPY || kind == CHOICE_GIVE_UP_COPY;
+}
+
+static inline bool gives_up(dlab_choice action)
+{
+    return dlab_choice_kind(action) == CHOICE_GIVE_UP || dlab_choice_kind(action) == CHOICE_GIVE_UP_COPY;
+}
+
+/* The number of the message or timer of an action, or 0 if it has none. */
+static inline uint32_t message_of_action(const dlab_searched *searched, dlab_choice action)
+{
+    const unsigned kind = dlab_choice_kind(action);
+    if (kind == CHOICE_ASK) return 0;
+    if (kind == DLAB_CHOICE_TIMER) return dlab_searched_named(searched, action);
+    if (kind != DLAB_CHOICE_DELIVER && kind != DLAB_CHOICE_DROP && kind != DLAB_CHOICE_REQUEST &&
+        kind < CHOICE_COPY)
+        return 0;
+    return dlab_searched_named(searched, dlab_choice_of(DLAB_CHOICE_DELIVER, action));
+}
+
+/* Does the current partition block this message? With the flag DEAF, the isolated server can still send. */
+static inline bool is_cut(const world *current, const message *stored)
+{
+    const uint32_t node = (current->cut & (DEAF - 1u)) - 1;
+    return current->cut != 0 && stored->from != stored->to &&
+           (stored->to == node || ((current->cut & DEAF) == 0 && stored->from == node));
+}
+
+/* Is the message at this place in flight the first of those that are equal, or that share an ordered link? */
+static inline bool is_first(const dlab_searched *searched, const uint32_t *flight, uint32_t place)
+{
+    return place == 0 || flight_key(searched, flight[place]) != flight_key(searched, flight[place - 1]);
+}
 
 #endif

@@ -27,9 +27,8 @@ enum { QUOTED_MAX = 160 }; /* most bytes of a body that a report quotes */
 
 struct dlab_workload_run_client {
     int64_t process, calls_made[DLAB_WORKLOAD_FINAL + 1];
-    int64_t skipped_processes; /* see allow_for_late_copies */
-    size_t open;               /* 1 + the index of its open call; 0: none */
-    size_t last;               /* 1 + the index of its last call that has ended; 0: none */
+    size_t open; /* 1 + the index of its open call; 0: none */
+    size_t last; /* 1 + the index of its last call that has ended; 0: none */
 };
 
 /* Write the names with commas between them, or "none". */
@@ -274,47 +273,6 @@ void dlab_workload_run_need_some(const char *what, size_t tried, size_t succeede
             verdict, "No %s succeeded (%zu tried), so that type of request is unchecked.", what, tried);
 }
 
-/* Maelstrom's doc/protocol.md: 0 (timeout), 13 (crash) and codes of the user's own are indefinite. */
-bool dlab_error_is_definite(int64_t code)
-{
-    return code == 1 || (code >= 10 && code <= 12) || code == 14 || (code >= 20 && code <= 22) || code == 30;
-}
-
-/* Is the call's error silent about a second copy of its request? Errors 20 to 22 are answers about the data,
- * which a node must remember like a success. */
-static bool is_refusal_of_one_copy(const dlab_workload_run_call *call)
-{
-    return call->is_copied && dlab_error_is_definite(call->error) && (call->error < 20 || call->error > 22);
-}
-
-void dlab_workload_run_note_copy(dlab_workload_run *run, int32_t client, int64_t later)
-{
-    for (size_t k = run->calls.count; k-- > 0;) {
-        dlab_workload_run_call *const call = &dlab_workload_run_calls(run)[k];
-        if (call->client != client || later-- > 0) continue;
-        call->is_copied = true;
-        return;
-    }
-}
-
-/* Make the outcome unknown of each refused call whose copy came after the reply. As after any unknown outcome,
- * the client's later operations belong to a new process. */
-static void allow_for_late_copies(dlab_workload_run *run)
-{
-    dlab_operation *operation = DLAB_ROWS_OF(dlab_operation, run->history.operations);
-    for (size_t k = 0; k < run->calls.count; k++) {
-        dlab_workload_run_call *const call = &dlab_workload_run_calls(run)[k];
-        if (call->hidden) continue;
-        int64_t *const skipped = &run->clients[call->client].skipped_processes;
-        operation->process += *skipped;
-        if (call->outcome == DLAB_HISTORY_FAIL && is_refusal_of_one_copy(call)) {
-            call->outcome = operation->outcome = DLAB_HISTORY_INFO;
-            *skipped += run->setup.clients;
-        }
-        operation++;
-    }
-}
-
 /* Copy a text for quoting in a sentence. A long one is cut at a character boundary. */
 static void quote(char quoted[QUOTED_MAX + 4], const char *text, size_t length)
 {
@@ -351,8 +309,7 @@ static void classify(dlab_workload_run *run, dlab_workload_run_call *call, dlab_
     if (dlab_json_says(member, "error")) {
         if (!dlab_json_int(dlab_json_get(reply, "code"), &call->error))
             dlab_workload_run_malformed(run, call, "an error needs an integer \"code\"");
-        else if (dlab_error_is_definite(call->error) && !is_refusal_of_one_copy(call))
-            call->outcome = DLAB_HISTORY_FAIL;
+        else if (dlab_workload_run_has_failed(call)) call->outcome = DLAB_HISTORY_FAIL;
     } else if (type != NULL &&
                (run->workload->any_reply ||
                 (length == request_type_length + 3 && memcmp(type, request_type, request_type_length) == 0 &&
@@ -514,7 +471,7 @@ static void number_cited_calls(const dlab_workload_run *run, dlab_cited_calls *c
 int dlab_workload_run_check(dlab_workload_run *run, dlab_workload_run_verdict *verdict)
 {
     *verdict = (dlab_workload_run_verdict){ .valid = true };
-    allow_for_late_copies(run);
+    dlab_workload_run_allow_for_late_copies(run);
     double count = 0, by_outcome[DLAB_HISTORY_INFO + 1] = { 0 };
     for (size_t k = 0; k < run->calls.count; k++) {
         dlab_workload_run_call *const call = &dlab_workload_run_calls(run)[k];

@@ -254,6 +254,10 @@ void dlab_workload_run_need_some(const char *what, size_t tried, size_t succeede
 
 /* Does this code of an error reply guarantee that the request had no effect? */
 bool dlab_error_is_definite(int64_t code);
+/* Does the call's error guarantee that, for every copy of its request? */
+bool dlab_workload_run_has_failed(const dlab_workload_run_call *call);
+/* Before the check: make the outcome unknown of each refused call whose copy came after the reply. */
+void dlab_workload_run_allow_for_late_copies(dlab_workload_run *run);
 
 /* Note that the reply being read is wrong, and make the outcome unknown; returns DLAB_OK. The text ends the
  * sentence `n1 answered REQUEST with REPLY, but ...`, for example `"value" must be an integer`. */
