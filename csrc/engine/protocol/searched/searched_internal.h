@@ -18,7 +18,8 @@ enum {
     FIRST_STORE_COIN = DLAB_COIN_OWN + 1, /* DLAB_COIN_OWN itself chooses a step's outcome */
     STEP_NS = 1000000,
     DEAF = 32,
-    ASKING = 64 /* added to `cut` between the halves of a request */
+    ASKING = 64,   /* added to `cut` between the halves of a request */
+    OVERFULL = 128 /* added to `cut` if a message neither fits in flight nor may be lost; the schedule ends */
 };
 
 /* Besides DLAB_CHOICE_REQUEST, a request may arrive twice (COPY), follow a timeout of the previous one
@@ -63,7 +64,8 @@ typedef struct effects {
 /* One event of the clients' history, which is a list linked from the last event. */
 typedef struct past {
     uint32_t before, message; /* the previous event; the message, or 0 if the client gave up */
-    uint32_t client, phase;
+    uint32_t client;
+    uint16_t phase, is_copied;
 } past;
 
 /* A run of the workload, with the history that has been replayed into it. */
@@ -74,7 +76,7 @@ typedef struct replayed_run {
 } replayed_run;
 
 /* A state. Its length covers only the existing servers and the messages in flight, which are sorted by
- * name. */
+ * name, or on an ordered link by age. */
 typedef struct world {
     uint8_t timeouts, operations, crashes, duplicates, partitions; /* remaining budgets */
     /* the isolated server + 1; plus DEAF if it can still send */
@@ -159,6 +161,25 @@ static inline bool is_down(const dlab_searched *searched, const world *current, 
 {
     return node < searched->setup.servers && server_of(searched, current, node)->down != 0;
 }
+static inline bool link_is(const dlab_searched *searched, const message *stored, unsigned flag)
+{
+    const unsigned of_own = stored->from == stored->to ? DLAB_SEARCHED_RELIABLE | DLAB_SEARCHED_LOSSLESS : 0;
+    return ((searched->setup.links[stored->from * searched->nodes + stored->to] | of_own) & flag) != 0;
+}
+/* Does it matter whether this message is lost or only never arrives? It does if the message blocks its link,
+ * or would arrive when the cluster settles. */
+static inline bool is_awaited(const dlab_searched *searched, const message *stored)
+{
+    return link_is(searched, stored, DLAB_SEARCHED_ORDERED) ||
+           (searched->report.settles && link_is(searched, stored, DLAB_SEARCHED_RELIABLE));
+}
+/* The key by which messages in flight are sorted. All those of an ordered link have the same. */
+static inline uint64_t flight_key(const dlab_searched *searched, uint32_t number)
+{
+    const message *stored = message_at(searched, number);
+    return link_is(searched, stored, DLAB_SEARCHED_ORDERED) ? (uint64_t)stored->from << 16 | stored->to
+                                                            : stored->choice;
+}
 static inline bool is_call(const dlab_searched *searched, const past *history)
 {
     return history->message != 0 && message_at(searched, history->message)->to < searched->setup.servers;
@@ -231,5 +252,43 @@ int dlab_searched_check(dlab_searched *searched, const world *current);
 
 /* searched_steps.c: do the budget and the assumptions let this server crash now? */
 bool dlab_searched_may_crash(const dlab_searched *searched, const world *current, uint32_t node);
+
+/* Does this action duplicate a message or a request? */
+static inline bool is_duplication(dlab_choice action)
+{
+    const unsigned kind = dlab_choice_kind(action);
+    return kind == CHOICE_COPY || kind == CHOICE_REQUEST_COPY || kind == CHOICE_GIVE_UP_COPY;
+}
+
+static inline bool gives_up(dlab_choice action)
+{
+    return dlab_choice_kind(action) == CHOICE_GIVE_UP || dlab_choice_kind(action) == CHOICE_GIVE_UP_COPY;
+}
+
+/* The number of the message or timer of an action, or 0 if it has none. */
+static inline uint32_t message_of_action(const dlab_searched *searched, dlab_choice action)
+{
+    const unsigned kind = dlab_choice_kind(action);
+    if (kind == CHOICE_ASK) return 0;
+    if (kind == DLAB_CHOICE_TIMER) return dlab_searched_named(searched, action);
+    if (kind != DLAB_CHOICE_DELIVER && kind != DLAB_CHOICE_DROP && kind != DLAB_CHOICE_REQUEST &&
+        kind < CHOICE_COPY)
+        return 0;
+    return dlab_searched_named(searched, dlab_choice_of(DLAB_CHOICE_DELIVER, action));
+}
+
+/* Does the current partition block this message? With the flag DEAF, the isolated server can still send. */
+static inline bool is_cut(const world *current, const message *stored)
+{
+    const uint32_t node = (current->cut & (DEAF - 1u)) - 1;
+    return current->cut != 0 && stored->from != stored->to &&
+           (stored->to == node || ((current->cut & DEAF) == 0 && stored->from == node));
+}
+
+/* Is the message at this place in flight the first of those that are equal, or that share an ordered link? */
+static inline bool is_first(const dlab_searched *searched, const uint32_t *flight, uint32_t place)
+{
+    return place == 0 || flight_key(searched, flight[place]) != flight_key(searched, flight[place - 1]);
+}
 
 #endif

@@ -250,12 +250,6 @@ void dlab_workload_run_need_final_reads(const dlab_workload_run *run, dlab_workl
     }
 }
 
-/* Maelstrom's doc/protocol.md: 0 (timeout), 13 (crash) and codes of the user's own are indefinite. */
-bool dlab_error_is_definite(int64_t code)
-{
-    return code == 1 || (code >= 10 && code <= 12) || code == 14 || (code >= 20 && code <= 22) || code == 30;
-}
-
 /* Copy a text for quoting in a sentence. A long one is cut at a character boundary. */
 static void quote(char quoted[QUOTED_MAX + 4], const char *text, size_t length)
 {
@@ -292,7 +286,7 @@ static void classify(dlab_workload_run *run, dlab_workload_run_call *call, dlab_
     if (dlab_json_says(member, "error")) {
         if (!dlab_json_int(dlab_json_get(reply, "code"), &call->error))
             dlab_workload_run_malformed(run, call, "an error needs an integer \"code\"");
-        else if (dlab_error_is_definite(call->error)) call->outcome = DLAB_HISTORY_FAIL;
+        else if (dlab_workload_run_has_failed(call)) call->outcome = DLAB_HISTORY_FAIL;
     } else if (type != NULL &&
                (run->workload->any_reply ||
                 (length == request_type_length + 3 && memcmp(type, request_type, request_type_length) == 0 &&
@@ -454,6 +448,7 @@ static void number_cited_calls(const dlab_workload_run *run, dlab_cited_calls *c
 int dlab_workload_run_check(dlab_workload_run *run, dlab_workload_run_verdict *verdict)
 {
     *verdict = (dlab_workload_run_verdict){ .valid = true };
+    dlab_workload_run_allow_for_late_copies(run);
     double count = 0, by_outcome[DLAB_HISTORY_INFO + 1] = { 0 };
     for (size_t k = 0; k < run->calls.count; k++) {
         dlab_workload_run_call *const call = &dlab_workload_run_calls(run)[k];

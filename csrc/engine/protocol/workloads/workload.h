@@ -36,6 +36,7 @@ typedef struct dlab_workload_run_call {
     uint32_t f;       /* the operation's name in the history; by default the request's type */
     dlab_value key, argument, result;
     bool hidden;     /* left out of the history and the counts; the default in SETUP */
+    bool is_copied;  /* its node may get the request twice; see dlab_workload_run_note_copy */
     bool follows_up; /* set by the driver: counted as one operation with the client's previous call */
 } dlab_workload_run_call;
 
@@ -198,6 +199,11 @@ int dlab_workload_run_invoke(dlab_workload_run *run, int32_t phase, int32_t clie
 int dlab_workload_run_reply(dlab_workload_run *run, int32_t client, int64_t now, const char *body,
                             size_t length, int32_t *outcome);
 
+/* Note that the network has duplicated a request of this client: its latest if `later` is 0, or the one after
+ * which it has made so many others. A refusal answers only one copy, so it leaves the outcome unknown. If the
+ * call has already ended, the check changes its outcome. */
+void dlab_workload_run_note_copy(dlab_workload_run *run, int32_t client, int64_t later);
+
 /* Was the client's last call a cas that was refused because the key is missing or has another value? That is
  * an answer of a working store. */
 bool dlab_workload_run_was_mismatch(const dlab_workload_run *run, int32_t client);
@@ -261,6 +267,10 @@ void dlab_workload_run_need_some(const char *what, size_t tried, size_t succeede
 
 /* Does this code of an error reply guarantee that the request had no effect? */
 bool dlab_error_is_definite(int64_t code);
+/* Does the call's error guarantee that, for every copy of its request? */
+bool dlab_workload_run_has_failed(const dlab_workload_run_call *call);
+/* Before the check: make the outcome unknown of each refused call whose copy came after the reply. */
+void dlab_workload_run_allow_for_late_copies(dlab_workload_run *run);
 
 /* Note that the reply being read is wrong, and make the outcome unknown; returns DLAB_OK. The text ends the
  * sentence `n1 answered REQUEST with REPLY, but ...`, for example `"value" must be an integer`. */
