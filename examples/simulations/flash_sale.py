@@ -13,8 +13,6 @@ At 900 tries a second, this script gives 87 % and 208 ms. It counts the busy wor
 finished takes its next request. In simiload, the two are a race.
 """
 
-from collections import deque
-
 import distlab as dl
 
 PLATFORM = "n0"
@@ -24,8 +22,6 @@ SALE_START = 60  # s
 
 class Platform(dl.Node):
     def on_start(self) -> None:
-        self.queue: deque[dl.Message] = deque()
-        self.working = 0
         self.requests = 0
         self.load = 0.0  # a moving average of the busy workers
         self.measured_at = -1.0
@@ -40,15 +36,11 @@ class Platform(dl.Node):
         if not self.admits():
             self.reply(message, "refused")
             return
-        self.queue.append(message)
-        while self.queue and self.working < WORKERS:
-            request = self.queue.popleft()
-            self.working += 1
+        async with self.pool("workers", WORKERS) as workers:
             await self.sleep("100ms")
-            self.working -= 1
-            self.reply(request, "page")
+            self.reply(message, "page")
             if self.now - self.measured_at > 0.1:
-                self.load += (self.working - self.load) / 30
+                self.load += (workers.busy - 1 - self.load) / 30
                 self.measured_at = self.now
 
 

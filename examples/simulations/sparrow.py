@@ -8,8 +8,6 @@ At 80 % load, the original's mean response time is 121 ms with 249 workers, and 
 At its own size, 10 000 workers and 5000 jobs, it is 105 ms.
 """
 
-from collections import deque
-
 import distlab as dl
 
 TASKS = 100  # in a job
@@ -42,22 +40,12 @@ class Scheduler(dl.Node):
 
 
 class Worker(dl.Node):
-    def on_start(self) -> None:
-        self.probes: deque[dl.Message] = deque()
-        self.free_slots = SLOTS
-
-    async def on_probe(self, message: dl.Message) -> None:
-        self.probes.append(message)
-        if self.free_slots == 0:
-            return
-        self.free_slots -= 1
-        while self.probes:
-            probe = self.probes.popleft()
+    async def on_probe(self, probe: dl.Message) -> None:
+        async with self.pool("slots", SLOTS):
             reply = await self.call(probe.src, "get_task", job=probe["job"])
             if reply.type == "task":
                 await self.sleep(TASK_TIME)
                 self.reply(probe, "done")
-        self.free_slots += 1
 
 
 cluster = dl.Cluster([Scheduler] + [Worker] * 1000, delay=DELAY, duration="1h", jobs=2000, load=0.8)
