@@ -7,7 +7,7 @@ import pytest
 
 import distlab as dl
 from distlab.cli import main
-from manual_pages import DOCS, commands, run_page
+from manual_pages import DOCS, commands, examples, run_page
 
 
 def test_only_the_leader_is_missed_and_a_gray_one_stays(capsys):
@@ -64,6 +64,48 @@ def test_faster_gossip_makes_a_wrong_total_rarer(capsys):
     assert 200 <= scope["run"]["messages"] < 1000
     cost = scope["cluster"].sweep(interval=[0.05, 0.5], reps=4, executor="threads")
     assert cost["server_messages_per_op"].round(1).tolist() == [12.9, 1.3]
+    # M/M/2 at 60 % load. A request waits with probability 0.45, and then at the rate 80/s.
+    late = 0.55 * np.exp(-5) + 0.45 * (100 * np.exp(-4) - 80 * np.exp(-5)) / 20
+    assert scope["api"].latency_mean == pytest.approx(0.01 / (1 - 0.6**2), rel=0.04)
+    assert scope["api"].in_time == pytest.approx(1 - late, abs=0.005)
+
+
+@pytest.mark.tier(5)
+@pytest.mark.parametrize("mistake", [None, "no first phase", "no recovery", "no lock"])
+def test_the_transfers_of_the_guide_are_atomic_under_crashes(mistake):
+    """The witness is an audit of what the store holds after the crashes, not the nodes' own result."""
+    code = next(code for code, _ in examples("python_nodes.md") if "class Bank" in code)
+    code = code.partition("\ndesigns =")[0]
+    old, new = {
+        "no recovery": ('payee = payee["prepared"]', "pass"),
+        "no lock": ("key=customer)", "100, key=customer)"),
+    }.get(mistake, ("", ""))
+    assert old in code
+    scope = {"dl": dl}
+    exec(code.replace(old, new), scope)  # noqa: S102 - the code is ours
+
+    class Audited(scope["Bank"]):
+        RESULTS = scope["Bank"].RESULTS | {"conserved": (0, 0), "transfers": []}
+
+        async def on_write(self, request):
+            if self.now < 10:
+                await super().on_write(request)
+                return
+            if self.now > 13:
+                first = request["key"] // 2 * 2
+                payer, payee = await self.ask("read", first), await self.ask("read", first + 1)
+                is_behind = payee["version"] < payer["version"]
+                credit = payee.get("prepared", payee) if is_behind else payee
+                self.record("conserved", payer["balance"] == -credit["balance"])
+                self.record("transfers", payer["version"])
+            self.reply(request, "error", code=11)
+
+    crashes = "; ".join(f"kind=crash, node={k % 6}, at={k / 4}, lasts=0.1" for k in range(1, 40))
+    bed = {"store": "consensus.raft", "nodes": 6, "shards": 4, "keys": 24, "read_fraction": 0, "warmup": 0}
+    design = dl.setup(Audited, prepare=mistake != "no first phase")
+    run = dl.run("lab.testbed", model=design, faults=crashes, arrival_rate=300, duration=14, **bed)
+    assert run.transfers_mean > 50
+    assert [run.conserved == 1, run.balanced == 1] == [mistake is None] * 2
 
 
 def test_the_reference_on_nodes_prints_what_it_shows(capsys):
