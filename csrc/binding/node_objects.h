@@ -8,11 +8,16 @@
 
 #define DLAB_PY_SECONDS_MAX 1e7 /* of a timer, as in _nodes/times.py */
 
+/* During this many steps of a run, each coroutine notes where it was created, in case it lacks its `await`.
+ * That takes a tenth of a step, so a later error has the line that drops it. */
+enum { DLAB_PY_STEPS_WITH_ORIGINS = 5000 };
+
 /* A node. The stage may be any object with `numbers` and `host`. */
 typedef struct dlab_py_node {
     PyObject_HEAD PyObject *stage;
-    PyObject *tasks; /* nothing until the node needs them */
-    char has_sizes;  /* whether the cluster calls the class's message_size */
+    PyObject *tasks;      /* nothing until the node needs them */
+    dlab_py_state *state; /* NULL until it is needed */
+    char has_sizes;       /* whether the cluster calls the class's message_size */
 } dlab_py_node;
 
 /* The nodes of a run. */
@@ -25,8 +30,10 @@ typedef struct dlab_py_stage {
     PyObject *message_type;      /* a subclass of MessageBase */
     PyObject *strings;           /* list: the cache of names and short texts that recur in messages */
     PyObject *stepping;          /* the node whose step is under way, or NULL */
+    PyObject *tallies;           /* dict: the Tally of each result, if `record` may add to it directly */
     PyObject *delivered, *fired; /* in a search, sets of the types of message and of the timers; else NULL */
-    long long calls;             /* the steps so far */
+    char forgets_origins;
+    long long calls; /* the steps so far */
 } dlab_py_stage;
 
 /* The strings that are needed in every step. They are interned once, in `state->node_names`. */
@@ -127,6 +134,14 @@ static inline bool dlab_py_is_method_of(PyObject *method, PyObject *object, PyCF
            PyCFunction_GetSelf(method) == object;
 }
 
+/* The stage of a node if it is a StageBase; otherwise NULL. */
+static inline dlab_py_stage *dlab_py_stage_of(const dlab_py_state *state, PyObject *node)
+{
+    PyObject *stage = ((dlab_py_node *)node)->stage;
+    return stage != NULL && PyObject_TypeCheck(stage, (PyTypeObject *)state->stage) ? (dlab_py_stage *)stage
+                                                                                    : NULL;
+}
+
 /* The input of the step under way if this host is the core's; otherwise NULL. */
 static inline const dlab_hosted_input *dlab_py_input_of(const dlab_py_state *state, PyObject *host)
 {
@@ -147,16 +162,39 @@ dlab_py_state *dlab_py_state_of_subclass(PyTypeObject *type);
 /* Take the exception that is set, with its traceback. */
 PyObject *dlab_py_take_exception(void);
 /* Return the object if it is an instance of this type; otherwise NULL with a TypeError. */
-void *dlab_py_instance_of(PyObject *type, PyObject *object);
+static inline void *dlab_py_instance_of(PyObject *type, PyObject *object)
+{
+    if (object != NULL && PyObject_TypeCheck(object, (PyTypeObject *)type)) return object;
+    return PyErr_Format(PyExc_TypeError, "expected an instance of %R", type);
+}
+
 /* Return -1 with a TypeError unless a method has got this many arguments. */
 int dlab_py_require_count(Py_ssize_t count, Py_ssize_t wanted);
-/* Put the arguments of a method into `values`, in the order of `names`, which ends with NULL. All are
- * required, and may be keywords. Returns -1 with a TypeError that shows the usage. */
-int dlab_py_bind_arguments(const char *usage, const char *const *names, PyObject *const *args,
-                           Py_ssize_t count, PyObject *keywords, PyObject **values);
-/* Likewise, but only the first `required` are required. The value of another may be NULL. */
-int dlab_py_bind_optional(const char *usage, const char *const *names, Py_ssize_t required,
+/* Put the arguments of a method into `values`, in the order of `names`, which ends with NULL. Any may be a
+ * keyword. The first `required` must be there, and another may become NULL. Returns -1 with a TypeError that
+ * shows the usage. */
+int dlab_py_bind_keywords(const char *usage, const char *const *names, Py_ssize_t required,
                           PyObject *const *args, Py_ssize_t count, PyObject *keywords, PyObject **values);
+
+/* The same, but faster if there are no keywords. */
+static inline int dlab_py_bind_optional(const char *usage, const char *const *names, Py_ssize_t required,
+                                        PyObject *const *args, Py_ssize_t count, PyObject *keywords,
+                                        PyObject **values)
+{
+    Py_ssize_t total = 0;
+    while (names[total] != NULL) total++;
+    if (keywords != NULL || count > total || (count < required && count < total))
+        return dlab_py_bind_keywords(usage, names, required, args, count, keywords, values);
+    for (Py_ssize_t k = 0; k < total; k++) values[k] = k < count ? args[k] : NULL;
+    return 0;
+}
+
+/* The same if all are required. */
+static inline int dlab_py_bind_arguments(const char *usage, const char *const *names, PyObject *const *args,
+                                         Py_ssize_t count, PyObject *keywords, PyObject **values)
+{
+    return dlab_py_bind_optional(usage, names, PY_SSIZE_T_MAX, args, count, keywords, values);
+}
 
 /* node_times.c: create the dict TIMES. */
 int dlab_py_times_init(PyObject *module, dlab_py_state *state);
@@ -183,6 +221,13 @@ PyObject *dlab_py_node_send_body(PyObject *self, PyTypeObject *base, PyObject *c
                                  PyObject *keywords);
 PyObject *dlab_py_node_reply(PyObject *self, PyTypeObject *base, PyObject *const *args, Py_ssize_t count,
                              PyObject *keywords);
+/* Raise the TypeError for a method that takes two positional arguments and fields. */
+PyObject *dlab_py_refuse_arguments(const char *method, const char *first, Py_ssize_t count);
+
+/* node_record.c: create the type Tally; and a method of NodeBase. */
+int dlab_py_tally_init(PyObject *module, dlab_py_state *state);
+PyObject *dlab_py_node_record(PyObject *self, PyTypeObject *base, PyObject *const *args, Py_ssize_t count,
+                              PyObject *keywords);
 
 /* node_methods.c: create the type NodeBase. */
 int dlab_py_methods_init(PyObject *module, dlab_py_state *state);
