@@ -68,7 +68,8 @@ static int64_t patience_in(const dlab_testbed_write_log *log, dlab_window gap, i
 
 /* Is this gap an outage? `first` is the first write that waits in it. If it is, a write has stalled there
  * after a wait of *stall_ns. */
-static bool is_outage(const dlab_testbed_write_log *log, dlab_window gap, size_t first, int64_t *stall_ns, dlab_ctx *ctx)
+static bool is_outage(const dlab_testbed_write_log *log, dlab_window gap, size_t first, int64_t *stall_ns,
+                      dlab_ctx *ctx)
 {
     const int64_t length = gap.end - gap.begin;
     if (length < patience_in(log, gap, 0)) return false;
