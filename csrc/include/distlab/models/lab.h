@@ -769,8 +769,11 @@ typedef struct dlab_lab_testbed_params {
     dlab_distribution service;
     /* [1 .. 1024] Number of operations that a machine works on at once. All its groups share one queue. */
     int64_t workers;
+    /* Design that runs on the same machines as the nodes in `model`, and answers their calls of lin-kv. It
+     * has the shards, the work and the read path. None: lin-kv is an ideal service. */
+    dlab_phrase store;
 } dlab_lab_testbed_params;
-_Static_assert(sizeof(dlab_lab_testbed_params) == 616, "dlab_lab_testbed_params");
+_Static_assert(sizeof(dlab_lab_testbed_params) == 632, "dlab_lab_testbed_params");
 typedef struct dlab_lab_testbed_metrics {
     /* [1/s, 0 .. inf] Successful replies per second. */
     double throughput;
@@ -1025,6 +1028,15 @@ typedef struct dlab_lab_testbed_shards_row {
     double lost;
 } dlab_lab_testbed_shards_row;
 _Static_assert(sizeof(dlab_lab_testbed_shards_row) == 224, "dlab_lab_testbed_shards_row");
+typedef struct dlab_lab_testbed_policy_counters_row {
+    /* Service that has the policy; empty in other models. */
+    dlab_name owner;
+    /* Name of the counter. */
+    dlab_string counter;
+    /* Its sum over all instances at the end of the run. */
+    double value;
+} dlab_lab_testbed_policy_counters_row;
+_Static_assert(sizeof(dlab_lab_testbed_policy_counters_row) == 112, "dlab_lab_testbed_policy_counters_row");
 typedef struct dlab_lab_testbed_links_cell {
     /* [0 .. 16383, -1: off] Sending node; blank: any. */
     int64_t from;
