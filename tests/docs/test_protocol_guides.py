@@ -64,6 +64,8 @@ def test_faster_gossip_makes_a_wrong_total_rarer(capsys):
     assert 200 <= scope["run"]["messages"] < 1000
     cost = scope["cluster"].sweep(interval=[0.05, 0.5], reps=4, executor="threads")
     assert cost["server_messages_per_op"].round(1).tolist() == [12.9, 1.3]
+    found = dl.search_schedules(scope["plain"], strategy="swarm", duplicate=0)
+    assert found.broken == "final_sum" and "crashes" in found.script
     # M/M/2 at 60 % load. A request waits with probability 0.45, and then at the rate 80/s.
     late = 0.55 * np.exp(-5) + 0.45 * (100 * np.exp(-4) - 80 * np.exp(-5)) / 20
     assert scope["api"].latency_mean == pytest.approx(0.01 / (1 - 0.6**2), rel=0.04)
@@ -100,10 +102,12 @@ def test_the_transfers_of_the_guide_are_atomic_under_crashes(mistake):
                 self.record("transfers", payer["version"])
             self.reply(request, "error", code=11)
 
-    crashes = "; ".join(f"kind=crash, node={k % 6}, at={k / 4}, lasts=0.1" for k in range(1, 40))
+    crashes = "; ".join(f"kind=crash, node={k % 6}, at={k / 4}, lasts=0.15" for k in range(1, 40))
     bed = {"store": "consensus.raft", "nodes": 6, "shards": 4, "keys": 24, "read_fraction": 0, "warmup": 0}
     design = dl.setup(Audited, prepare=mistake != "no first phase")
-    run = dl.run("lab.testbed", model=design, faults=crashes, arrival_rate=300, duration=14, **bed)
+    run = dl.run(
+        "lab.testbed", model=design, faults=crashes, arrival_rate=300, timeout=0.1, duration=14, **bed
+    )
     assert run.transfers_mean > 50
     assert [run.conserved == 1, run.balanced == 1] == [mistake is None] * 2
 
