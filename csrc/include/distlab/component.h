@@ -158,7 +158,7 @@ typedef struct dlab_adapter {
      * set; `chosen` also has the parameters that differ from their defaults. */
     const char *dependent;
     void (*set_dependent)(void *params, const dlab_pool *pool, dlab_terms terms);
-    /* Integer metrics that are the largest of something. With shards, the others are added up. May be NULL. */
+    /* Integer metrics that are maxima; may be NULL. With shards, the others are added up. */
     const char *maxima;
 } dlab_adapter;
 

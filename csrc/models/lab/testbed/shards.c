@@ -153,6 +153,21 @@ static int pass_calls(dlab_testbed_shards *shards, int64_t now)
     return code;
 }
 
+/* The driver on a machine that has crashed sends none of its requests again. */
+static int cancel_calls_of_dead_machines(dlab_testbed_shards *shards, int64_t now)
+{
+    const dlab_node *nodes = shards->fleet.tenants[0].world->nodes;
+    int code = DLAB_OK;
+    for (dlab_node_call *call = shards->newest_call; call != NULL && code == DLAB_OK; call = call->older) {
+        dlab_access *access = &call->routed.access;
+        if (call->has_ended || nodes[access->user].status != DLAB_NODE_DOWN) continue;
+        dlab_testbed_group *group = group_for(shards, access);
+        enter(group);
+        code = leave(group, group->server.cancel(group->server.self, now, access));
+    }
+    return code;
+}
+
 static int advance(void *self, int64_t until)
 {
     dlab_testbed_shards *shards = self;
@@ -161,6 +176,7 @@ static int advance(void *self, int64_t until)
         if (dlab_fleet_next_fault(&shards->fleet) <= shards->heap[0].key) {
             code = dlab_fleet_take_fault(&shards->fleet);
             order_all_groups(shards);
+            if (code == DLAB_OK) code = cancel_calls_of_dead_machines(shards, shards->fleet.fault_queue.now);
             continue;
         }
         const uint32_t shard = shards->heap[0].id;

@@ -19,8 +19,9 @@ typedef struct dlab_routed_access {
 
 /* A call of nodes to their store. */
 typedef struct dlab_node_call {
-    dlab_routed_access routed;   /* first, so that a reply leads back to the call */
-    struct dlab_node_call *next; /* in the free chain */
+    dlab_routed_access routed;    /* first, so that a reply leads back to the call */
+    struct dlab_node_call *next;  /* in the free chain */
+    struct dlab_node_call *older; /* among all that were ever allocated */
     void *cookie;
     int64_t began;
     bool has_ended;
@@ -48,7 +49,7 @@ typedef struct dlab_testbed_shards {
     uint32_t first_shard;                      /* the group that is shard 0 */
     uint32_t loaded;                           /* the first so many groups take the test bed's requests */
     DLAB_RING(dlab_node_call *) pending_calls; /* that have begun or ended, and are yet to be passed on */
-    dlab_node_call *free_calls;
+    dlab_node_call *free_calls, *newest_call;
     dlab_ctx *ctx;   /* the test bed's */
     dlab_port *port; /* likewise */
     uint32_t count;

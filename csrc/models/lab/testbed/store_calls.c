@@ -26,10 +26,15 @@ int dlab_testbed_begin_call(dlab_port *port, int64_t now, const dlab_access *acc
     if (shards->store == NULL || nodes != shards->groups)
         return dlab_fail(&nodes->ctx->err, DLAB_EINVAL, "model: a store on the test bed has nobody to call");
     dlab_node_call *call = dlab_free_chain_pop(&shards->free_calls, next);
-    if (call == NULL) call = dlab_alloc(nodes->ctx, 1, sizeof *call);
-    if (call == NULL) return nodes->ctx->err.code;
+    if (call == NULL) {
+        call = dlab_alloc(nodes->ctx, 1, sizeof *call);
+        if (call == NULL) return nodes->ctx->err.code;
+        call->older = shards->newest_call;
+        shards->newest_call = call;
+    }
     const uint32_t store_shards = shards->count - 1;
     *call = (dlab_node_call){ .routed = { *access, 1 + access->key % store_shards },
+                              .older = call->older,
                               .cookie = cookie,
                               .began = now };
     call->routed.access.key = access->key / store_shards;

@@ -82,6 +82,30 @@ def test_a_machine_that_is_cut_off_cannot_call_the_store():
     assert result.success_ratio == pytest.approx(2 / 3, abs=0.04)
 
 
+class LateWriter(dl.Node):
+    """n2 writes while the store has no leader, and n1 looks for that write much later."""
+
+    RESULTS = {"appeared": 0}
+
+    async def on_start(self):
+        if self.id == "n2":
+            await self.sleep(1.01)
+            await self.call("lin-kv", "write", key=0, value=1)
+        if self.id == "n1":
+            await self.sleep(2.5)
+            reply = await self.call("lin-kv", "read", key=0)
+            self.record("appeared", int(reply.type == "read_ok"))
+
+    def on_message(self, message):
+        pass
+
+
+@pytest.mark.parametrize(("more_faults", "appeared"), [("", 1), ("; kind=crash, node=2, at=1.02s", 0)])
+def test_a_crashed_machine_does_not_resend_its_calls(more_faults, appeared):
+    result = run(model=LateWriter, nodes=5, arrival_rate=1, faults="kind=crash, node=0, at=1s" + more_faults)
+    assert result.appeared == appeared
+
+
 def test_the_store_pays_the_work_and_has_the_shards():
     result = run(shards=3, read_fraction=1, read_work="2ms", keep=["machines", "shards"], duration=10)
     machines, shards = result.table("machines"), result.table("shards")

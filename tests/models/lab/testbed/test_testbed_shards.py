@@ -71,7 +71,8 @@ def test_a_crash_fails_the_requests_of_the_shards_that_the_machine_led(leaders, 
 @pytest.mark.parametrize("shards", [12, 100, 500])
 def test_unavailability_does_not_fall_when_the_writes_of_a_shard_get_rare(shards):
     outage = {"faults": "kind=crash, node=each, at=4s, lasts=2s", "processing": "1us", "arrival_rate": 2000}
-    assert run(shards=shards, **outage).unavailability == pytest.approx(run(**outage).unavailability, rel=0.15)
+    expected = run(**outage).unavailability
+    assert run(shards=shards, **outage).unavailability == pytest.approx(expected, rel=0.15)
 
 
 def test_a_crash_costs_as_much_with_many_shards_as_with_few():
