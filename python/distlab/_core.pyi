@@ -308,6 +308,7 @@ class StageBase:
 class Wait:
     """What a task waits for."""
 
+    __name__: str
     runner: Runner | None
     condition: Callable[[], object] | None
     places: Places | None

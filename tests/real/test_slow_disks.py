@@ -31,7 +31,7 @@ print(time.monotonic())
 """
 
 
-@pytest.mark.tier("ci")
+@pytest.mark.tier(1)
 @pytest.mark.skipif(sys.platform != "linux", reason="needs seccomp")
 def test_a_slow_disk_delays_syncs_and_nothing_else():
     with Lab() as lab:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Coroutine, Iterator, Mapping, Sequence
 from typing import Any, NoReturn
 
 from distlab import _core
@@ -121,6 +121,8 @@ class Sometimes:
             try:
                 if _holds(_call_guarded(condition, nodes) if _is_guarded(count) else condition(nodes)):
                     del self.awaited[name]
+            except AssertionError as error:
+                raise TypeError(f"{name} of sometimes must return True or False, and not assert") from error
             except Exception as error:
                 error.add_note(f"in the condition {name} of sometimes, with {_format_states(nodes)}")
                 raise
@@ -161,10 +163,21 @@ def _capture_states(nodes: Mapping[str, View]) -> dict[str, object]:
 
 
 def _holds(answer: object) -> bool:
-    if isinstance(answer, (str, Iterator)):
-        advice = 'write assert condition, "text"' if isinstance(answer, str) else "put all(...) around it"
-        raise TypeError(f"an invariant must return True or False, not {short(answer)}; {advice}")
-    return bool(answer)
+    if isinstance(answer, str):
+        advice = 'write assert condition, "text"'
+    elif isinstance(answer, Iterator) or _is_list_of_truths(answer):
+        advice = "put all(...) or any(...) around it"
+    elif isinstance(answer, Coroutine):
+        answer.close()
+        advice = "write def, not async def"
+    else:
+        return bool(answer)
+    raise TypeError(f"an invariant must return True or False, not {short(answer)}; {advice}")
+
+
+def _is_list_of_truths(answer: object) -> bool:
+    """Such a list is true even if all its items are false."""
+    return isinstance(answer, (list, tuple)) and {type(item) for item in answer} == {bool}
 
 
 def _format_states(nodes: Mapping[str, View], max_length: int = 600) -> str:

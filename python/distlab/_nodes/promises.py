@@ -97,9 +97,11 @@ def list_handlers(classes: Sequence[type]) -> list[str]:
     return sorted(names - {"on_start"})
 
 
-def describe_gap(classes: Sequence[type], has_handled: bool, never_true: Sequence[str]) -> str:
-    """A clause on what the nodes never did, or "". Nodes that only start and restart await no input."""
-    if not has_handled and set(list_handlers(classes)) - {"on_restart"}:
+def describe_gap(
+    classes: Sequence[type], has_handled: bool, is_waiting: bool, never_true: Sequence[str]
+) -> str:
+    """A clause on what the nodes never did, or "". A handler or a waiting task expects input."""
+    if not has_handled and (is_waiting or set(list_handlers(classes)) - {"on_restart"}):
         return "No message or timer was handled"
     return f"{join_words(never_true, 'or')} was never true" if never_true else ""
 

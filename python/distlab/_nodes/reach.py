@@ -14,6 +14,7 @@ from distlab._base.wait_words import describe_timer
 from distlab._base.word_lists import join_words
 from distlab._nodes import mistakes, promises
 from distlab._nodes.stage import RESTART, Stage
+from distlab._nodes.waiting_tasks import has_waiting_task
 
 if TYPE_CHECKING:
     from distlab._nodes.cluster import Cluster
@@ -38,6 +39,7 @@ class Seen(NamedTuple):
     conditions: frozenset[str]
     requests: tuple[Tally, ...]
     has_handled: bool  # any message or timer, also one that ends the wait of a task
+    is_waiting: bool  # a task has not ended
 
 
 class ObservedStage(Stage):
@@ -47,6 +49,12 @@ class ObservedStage(Stage):
         """Begin to note the steps."""
         self.delivered, self.fired = set(), set()
         self._has_restarted = False
+        self._was_waiting = False
+
+    def close(self) -> None:
+        """Note whether a task waits, before all are closed."""
+        self._was_waiting = has_waiting_task(self.nodes)
+        super().close()
 
     def _renew(self, event: int, k: int) -> None:
         self._has_restarted |= event == RESTART
@@ -62,7 +70,8 @@ class ObservedStage(Stage):
         if self._has_restarted:
             handlers.add("on_restart")
         conditions = frozenset(self.sometimes.names) - self.sometimes.awaited.keys()
-        return Seen(frozenset(handlers), conditions, tuple(requests), bool(self.delivered or self.fired))
+        has_handled = bool(self.delivered or self.fired)
+        return Seen(frozenset(handlers), conditions, tuple(requests), has_handled, self._was_waiting)
 
 
 def _list_classes(cluster: Cluster) -> list[type]:
@@ -79,12 +88,14 @@ class Reach:
     tried: Counter[str] = field(default_factory=Counter)
     enough: Counter[str] = field(default_factory=Counter)
     has_handled: bool = False
+    is_waiting: bool = False
 
     def add(self, seen: Seen) -> None:
         """Count one more run."""
         self.handlers.update(seen.handlers)
         self.conditions.update(seen.conditions)
         self.has_handled |= seen.has_handled
+        self.is_waiting |= seen.is_waiting
         for name, tried, succeeded, enough in seen.requests:
             self.tried[name] += tried
             self.succeeded[name] += succeeded > 0
@@ -93,7 +104,7 @@ class Reach:
     def find_gap(self, cluster: Cluster) -> str:
         """Why a search that has found no violation is undecided, as a clause; "" if it reached enough."""
         never_true = [name for name in promises.name_conditions(cluster) if not self.conditions[name]]
-        if gap := promises.describe_gap(_list_classes(cluster), self.has_handled, never_true):
+        if gap := promises.describe_gap(_list_classes(cluster), self.has_handled, self.is_waiting, never_true):
             return gap
         failed = [
             name
@@ -111,6 +122,8 @@ class Reach:
         classes = _list_classes(cluster)
         counts = {name: self.handlers[name] for name in promises.list_handlers(classes)}
         called = set() if all(counts.values()) else mistakes.mentioned(classes)
+        if "on_message" in counts and "getattr" in called:  # it may compute the name of any handler
+            called = called | (counts.keys() - {"on_message", "on_timer", "on_restart"})
         return {name: count for name, count in counts.items() if count or name not in called}
 
     def report(self, cluster: Cluster, faults: dict[str, int]) -> tuple[dict[str, int], list[str]]:

@@ -46,6 +46,11 @@ def _describe_cause(runner: Runner) -> str | None:
     return None if awaited is None or awaited.timer is not None else describe_wait(awaited)
 
 
+def has_waiting_task(nodes: Iterable[Node | None]) -> bool:
+    """Whether a task of these nodes has not ended."""
+    return any(node is not None and node._dl_tasks is not None and node._dl_tasks.runners for node in nodes)
+
+
 def describe_waiting(nodes: Iterable[Node | None]) -> str:
     """Return a sentence on the tasks that wait without a timeout, or "" if there are none."""
     counts = Counter(

@@ -169,3 +169,59 @@ def test_a_condition_is_not_called_again_in_a_run_once_it_was_true():
     assert cluster.run(duration=1).why == "<lambda> 2 was never true." and calls == [1]
     with pytest.raises(TypeError, match="sometimes must be a list of functions"):
         ELECTION.replace(sometimes=True)
+
+
+@pytest.mark.tier(1)
+def test_nodes_whose_tasks_wait_for_what_never_comes_are_undecided():
+    class Stuck(dl.Node):
+        async def on_start(self):
+            self.is_ready = False
+            await self.until(lambda: self.is_ready)
+
+    cluster = dl.Cluster([Stuck] * 2, invariants=[lambda nodes: True])
+    run = cluster.run(duration=1)
+    assert run.valid is None and "No message or timer was handled" in run.why
+    found = dl.search_schedules(cluster, **SWARM)
+    assert found.conclusion == "undecided" and "No message or timer was handled" in found.verdict
+
+
+@pytest.mark.tier(1)
+def test_a_handler_that_on_message_finds_by_a_computed_name_is_not_said_to_be_idle():
+    class Dispatching(dl.Node):
+        def on_start(self):
+            self.send(self.peers[0], "hello 1", kind="hello")
+
+        def on_message(self, message):
+            getattr(self, "on_" + message["kind"])(message)
+
+        def on_hello(self, message):
+            self.is_greeted = True
+
+        def on_timer(self, name):
+            pass
+
+    found = dl.search_schedules(dl.Cluster([Dispatching] * 2, invariants=[lambda nodes: True]))
+    assert "Never ran: on_timer." in found.verdict and "on_hello" not in found.reached
+
+
+async def waits(nodes):
+    return False
+
+
+def asserts(nodes):
+    assert not nodes
+
+
+@pytest.mark.tier(1)
+@pytest.mark.parametrize(
+    ("keyword", "function", "advice"),
+    [
+        ("invariants", lambda nodes: [False for _ in nodes], "put all"),
+        ("sometimes", lambda nodes: [False for _ in nodes], r"or any\(...\)"),
+        ("invariants", waits, "not async def"),
+        ("sometimes", asserts, "and not assert"),
+    ],
+)
+def test_an_answer_that_is_no_truth_value_is_refused(keyword, function, advice):
+    with pytest.raises(TypeError, match=advice):
+        ELECTION.replace(**{keyword: [function]}).run(duration=1)

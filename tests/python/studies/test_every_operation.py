@@ -149,7 +149,7 @@ FUNCTIONS = {
     "show": Refused(lambda s: has_page(dl.show(s.model), "hello"), NO_SCENE, "function"),
     "explore": explorer_prints_its_call,
     "compare": lambda s: dl.compare(s.sweep.sel(k=1), s.sweep.sel(k=3)).table("y")[0]["difference"] == 4,
-    "setup": Refused(lambda s: dl.setup(s.model), "cannot hold a function or a cluster"),
+    "setup": Refused(lambda s: dl.setup(s.model), "cannot hold a function", "function"),
     "whatif": whatif_gives_the_difference,
     "solve": solve_finds_the_crossing,
     "sensitivity": sensitivity_ranks_k_first,
@@ -168,7 +168,7 @@ FUNCTIONS = {
     "search_schedules": Refused(lambda s: dl.search_schedules(s.model).holds, "has no messages", "function"),
     "enumerate": Refused(lambda s: dl.enumerate(s.model), "cannot choose the random draws"),
     "sweep with precision": lambda s: dl.sweep(s.model, precision={"luck": 0.1}, **HERE).reps > 20,
-    "lab.testbed": Refused(lambda s: dl.run("lab.testbed", model=s.model), "test bed"),
+    "lab.testbed": Refused(lambda s: dl.run("lab.testbed", model=s.model, duration=1), "test bed", "function"),
     "Explorer.to_html": Refused(lambda s: dl.explore(s.model, reps=1).to_html(), "core that pages hold"),
 }
 OTHER_MEANING = {"measurements", "mixture"}  # their `system` is a product, their `parts` distributions

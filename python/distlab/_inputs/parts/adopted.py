@@ -72,6 +72,8 @@ def _list_shared_values(host: Model, text: str) -> Iterator[tuple[str, Any]]:
         value = phrase.unwrapped(written.strip())
         if _is_shared(host, inner, name):
             yield name, value
+        elif name == "op_timeout" and host._hosts_design:  # nodes have no alias, since they may own the word
+            yield "timeout", value
         elif (alias := aliases.get(name)) and _is_shared(host, inner, alias.name):
             with contextlib.suppress(ValueError, TypeError):
                 number = params.convert(inner, inner.field(name), value)

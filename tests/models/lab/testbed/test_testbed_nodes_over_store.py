@@ -85,7 +85,7 @@ def test_a_machine_that_is_cut_off_cannot_call_the_store():
 class LateWriter(dl.Node):
     """n2 writes while the store has no leader, and n1 looks for that write much later."""
 
-    RESULTS = {"appeared": 0}
+    RESULTS = {"appeared": 0}  # noqa: RUF012
 
     async def on_start(self):
         if self.id == "n2":

@@ -237,3 +237,7 @@ def test_a_cluster_keeps_acknowledged_writes_through_crashes(storage):
 def test_a_thousand_groups_have_their_own_instances():
     run = dl.run(BED, model=Ticks, nodes=10, group_size=1, shards=1000, keys=1000, **TIMES)
     assert run.ticks == 7000 and run.is_linearizable
+
+
+def test_the_test_bed_adopts_the_timeout_of_a_cluster():
+    assert dl.run(BED, model=dl.Cluster([Store], timeout=3), arrival_rate=50, **TIMES).params["timeout"] == 3
