@@ -165,7 +165,7 @@ def test_a_new_balancer_runs_its_own_tests_and_those_of_its_users_first(tmp_path
     assert f"{COMBINATIONS}[clocks.logical]" in left_out
 
 
-@pytest.mark.tier("ci")
+@pytest.mark.tier(3)
 @pytest.mark.parametrize("lost_text", ['"over repetitions"', 'f"{shape}: {level} % interval {how}"'])
 def test_a_word_in_a_footnote_runs_the_tests_that_quote_it(tmp_path, lost_text):
     chosen, left_out = select(tmp_path, ["python/distlab/_plots/footnote.py"], lost_text)
