@@ -174,7 +174,7 @@ def test_describe_has_every_key():
         fields = d["params"] + d["metrics"] + [c for o in d["outputs"] for c in o["columns"]]
         for f in fields:
             rare = {"applies", "applies_by_result", "decision", "label", "timing", "shape_only", "is_queue"}
-            rare |= {"is_assumption", "phrases", "is_verdict", "refuses_zero"}
+            rare |= {"is_assumption", "phrases", "is_verdict", "refuses_zero", "holds_model"}
             assert set(f) - rare == {
                 "name",
                 "unit",

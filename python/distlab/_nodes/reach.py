@@ -104,7 +104,8 @@ class Reach:
     def find_gap(self, cluster: Cluster) -> str:
         """Why a search that has found no violation is undecided, as a clause; "" if it reached enough."""
         never_true = [name for name in promises.name_conditions(cluster) if not self.conditions[name]]
-        if gap := promises.describe_gap(_list_classes(cluster), self.has_handled, self.is_waiting, never_true):
+        classes = _list_classes(cluster)
+        if gap := promises.describe_gap(classes, self.has_handled, self.is_waiting, never_true):
             return gap
         failed = [
             name

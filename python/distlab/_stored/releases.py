@@ -184,6 +184,7 @@ CHANGES: list[Change] = [
     Change("0.6.0", "replication.multi_leader_store", "load", "closed"),
     Change("0.6.0", "replication.multi_region", "clients", "300"),
     Change("0.6.0", "replication.multi_region", "client_rate", None),
+    Change("0.6.0", "lab.testbed", "store", None),
     Change("0.6.0", "lab.testbed", "shards", None),
     Change("0.6.0", "lab.testbed", "group_size", None),
     Change("0.6.0", "lab.testbed", "leaders", None),

@@ -98,7 +98,7 @@ def test_other_columns_by_number_text_and_matrix(model):
 def test_a_table_may_hold_links_of_more_than_one_matrix_in_a_sweep(model):
     near, far = dl.topology([[0, 2], [2, 0]], label="near"), dl.topology([[0, 200], [200, 0]], label="far")
     s = dl.sweep(model, links=[near, far], loss=[0, 1], nodes=2, reps=1)
-    assert s.array["lost"].ravel().tolist() == [0, 4, 0, 4]
+    assert s.array["lost"].ravel().tolist() == [0, 2, 0, 2]  # a message to oneself is never lost
 
 
 @pytest.mark.parametrize(

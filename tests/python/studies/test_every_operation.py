@@ -168,7 +168,9 @@ FUNCTIONS = {
     "search_schedules": Refused(lambda s: dl.search_schedules(s.model).holds, "has no messages", "function"),
     "enumerate": Refused(lambda s: dl.enumerate(s.model), "cannot choose the random draws"),
     "sweep with precision": lambda s: dl.sweep(s.model, precision={"luck": 0.1}, **HERE).reps > 20,
-    "lab.testbed": Refused(lambda s: dl.run("lab.testbed", model=s.model, duration=1), "test bed", "function"),
+    "lab.testbed": Refused(
+        lambda s: dl.run("lab.testbed", model=s.model, duration=1), "test bed", "function"
+    ),
     "Explorer.to_html": Refused(lambda s: dl.explore(s.model, reps=1).to_html(), "core that pages hold"),
 }
 OTHER_MEANING = {"measurements", "mixture"}  # their `system` is a product, their `parts` distributions

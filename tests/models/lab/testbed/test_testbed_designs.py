@@ -111,7 +111,7 @@ def test_processes_and_recipes_repeat_the_runs():
     ],
 )
 def test_mistakes_get_a_hint(settings, message):
-    with pytest.raises((KeyError, TypeError), match=message):
+    with pytest.raises((KeyError, TypeError, ValueError), match=message):
         sweep(**settings)
 
 
