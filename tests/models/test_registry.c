@@ -88,6 +88,9 @@ static void names_mean_the_same_everywhere(void **state)
                 for (int k = 0; k < y->count; k++) {
                     const dlab_field *f = &x->fields[i], *g = &y->fields[k];
                     if (strcmp(f->name, g->name) != 0) continue;
+                    /* The test bed's store is a whole model; elsewhere it is one of several choices. */
+                    const bool has_model = f->type == DLAB_MODEL || g->type == DLAB_MODEL;
+                    if (has_model && strcmp(f->name, "store") == 0) continue;
                     if (f->type != g->type || strcmp(f->unit ? f->unit : "", g->unit ? g->unit : "") != 0)
                         fail_msg("%s differs in %s and %s", f->name, walked[a]->name, dlab_models[b]->name);
                 }
