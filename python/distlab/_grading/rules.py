@@ -257,7 +257,7 @@ def calibrate(rule: Rule, key: str, candidates: Sequence[int]) -> JsonObject:
     `hidden` has the first candidate seeds that it passes, `seconds` is the processor time of one run, and
     `is_apart` says whether the grader accepts it from another process.
     """
-    program, hidden = _programs(rule, [key])[0][0], list[int]()
+    program, hidden = _programs(rule, [*rule.lesson, key])[0][0], list[int]()
     if (report := _timed(rule, program, is_apart=True))["result"] != RIGHT:
         report = _timed(rule, program, is_apart=False)
     for seed in candidates if report["result"] == RIGHT and seeds.were_asked_for() else ():
