@@ -1,7 +1,7 @@
 /* See hosted.h. What a run has reached. One in which the nodes did too little has tested nothing.
  *
  * A run of a swarm may miss what other runs reach. So it only reports its tallies, and the search applies the
- * same rule to their sums (_studies/search/reach.py). */
+ * same rule to their sums (_nodes/reach.py). */
 #include "engine/protocol/hosted/hosted_internal.h"
 
 static bool has_handled_input(const dlab_hosted *hosted)
