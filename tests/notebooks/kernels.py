@@ -41,6 +41,7 @@ IMPORTS = (
     "distlab.lesson",
     "open_lesson",
     "edits",
+    "suggested_edits",
 )
 # All modules of these packages are imported too: a lesson would load about a hundred of them.
 PACKAGES = (

@@ -86,3 +86,22 @@ def numbers():
     says("Ben needs three to reach # hours, but", ben[3])
     price = dl.run("queueing.scalability_law", nodes=1, node_speed=10, price_exponent=1.5).cost
     says("costs as much as # slow ones", price)
+
+
+def best_number(turn):
+    return turn.mine.coords["machines"][turn.mine.mean("latency_mean").argmin()]
+
+
+def edit_1():
+    assert [best_number(edited(change)) for change in ("scv=5", "scv=20", "scv=50")] == [4, 8, 16]
+
+
+def edit_2():
+    assert best_number(edited("scv=20", "arrival_rate=300")) == 2
+
+
+def edit_3():
+    crash = 'faults=dl.faults(dl.fault("crash", node=0, at=30, lasts=5))'
+    mine = edited(crash, then='mine.plot(y="success_ratio")').mine
+    assert mine.sel(machines=2).mean("latency_mean") == mine.mean("latency_mean").max()
+    says("the # % of the requests that fail", 100 - 100 * mine.sel(machines=1).mean("success_ratio"))

@@ -28,7 +28,7 @@ def warn_of_flat_axes(sweep: Sweep, axes: Iterable[int], explained: Collection[s
         if any(name not in explained for name in setters) and _is_flat(sweep, axis):
             sentence = (
                 f"the axis {dim} changed nothing: {results} are the same at its {sweep.shape[axis]} "
-                "values. Try a wider range, or settings under which it matters"
+                "values. If you expected a change, try a wider range, or settings under which it matters"
             )
             warn(Notice("flat_axis", sentence, (dim,), source=sweep.model.name))
 
