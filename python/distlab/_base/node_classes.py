@@ -14,6 +14,8 @@ from distlab._base import policy_text
 INTERNAL = ("node_class", "node_classes", "node_extras")
 UNDER_HOST = (*INTERNAL, "value_size", "fsync_bytes", "retry_timeout", "driver", "resend")
 YIELDING = (*UNDER_HOST, "storage", "node_bandwidth")  # nodes that read such a name keep it for themselves
+# The word that all models share for a client's limit, and the cluster's name for it. Nodes may keep it too.
+TIMEOUT, CLIENT_TIMEOUT = "timeout", "op_timeout"
 # Ends the name of a counter that says how many runs have reported a column which cannot be added up.
 REPORTS = "/"
 

@@ -21,10 +21,11 @@ from distlab._grading import mirrors
 from distlab._grading.values import Packed, Parts, packed, unpacked
 from distlab._nodes import isolation, mistakes
 from distlab._nodes.enclosing import enclose, run_new_tasks
+from distlab._nodes.foreign_waits import find_async_handler
 from distlab._nodes.node import Node
 from distlab._nodes.node_random import Random, SearchedRandom
 from distlab._nodes.parameters import GivenParams, Params
-from distlab._nodes.search_stage import CANNOT_WAIT, ExploredStage, find_async_handler
+from distlab._nodes.search_stage import CANNOT_WAIT, ExploredStage
 from distlab._nodes.stage import GRADED_STOP
 from distlab._nodes.task_ending import end_node
 from distlab._nodes.tasks import start_handler

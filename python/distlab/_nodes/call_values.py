@@ -6,12 +6,13 @@ becomes the parameters that it sets. Lists of nodes, invariants or requests are 
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
 from distlab._base.checks import short, unknown
+from distlab._base.node_classes import CLIENT_TIMEOUT, TIMEOUT
 from distlab._inputs import params
 from distlab._inputs.design import Axis
 from distlab._inputs.model import hosted
@@ -243,3 +244,11 @@ def describe_own(name: str, values: Iterable[object]) -> Parameter:
         low=sliders["low"],
         high=sliders["high"],
     )
+
+
+def resolve_timeout(keywords: dict[str, Any], is_own: Callable[[str], bool]) -> None:
+    """Rename the keyword `timeout` to that of the clients, unless the nodes keep the word for themselves."""
+    if TIMEOUT in keywords and not is_own(TIMEOUT):
+        if CLIENT_TIMEOUT in keywords:
+            raise ValueError(f"give either {TIMEOUT} or {CLIENT_TIMEOUT}, not both")
+        keywords[CLIENT_TIMEOUT] = keywords.pop(TIMEOUT)

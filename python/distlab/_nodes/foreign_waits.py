@@ -74,10 +74,12 @@ def without_loop(find_tasks: Callable[[], Tasks | None]) -> Iterator[None]:
 
 
 @functools.lru_cache(maxsize=64)
-def has_async_handler(kind: type) -> bool:
-    """Whether one of the handlers of a class of nodes is an ``async def``."""
-    handlers = (inspect.getattr_static(kind, name) for name in dir(kind) if name.startswith("on_"))
-    return any(map(inspect.iscoroutinefunction, handlers))
+def find_async_handler(kind: type) -> str | None:
+    """Return the name of a handler that is an ``async def``, or None if the class has none."""
+    for name in dir(kind):
+        if name.startswith("on_") and inspect.iscoroutinefunction(inspect.getattr_static(kind, name)):
+            return name
+    return getattr(kind, "_dl_async_handler", None)  # of a learner's class in another process
 
 
 def make_error() -> ForeignWaitError:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import operator
 from collections.abc import Callable, Coroutine, Iterator, Mapping, Sequence
 from typing import Any, NoReturn
 
@@ -92,10 +93,10 @@ def find_violated(invariants: Sequence[Invariant], nodes: Mapping[str, View], co
     `count` is the number of this check. The first 15 checks, and those whose number is a power of two, also
     verify that the invariants change no state.
     """
-    is_guarded = _is_guarded(count)
+    call = _choose_call(count)
     for index, invariant in enumerate(invariants):
         try:
-            answer = _call_guarded(invariant, nodes) if is_guarded else invariant(nodes)
+            answer = call(invariant, nodes)
             if answer is True or answer is None or _holds(answer):
                 continue
             assertion_text = ""
@@ -119,7 +120,7 @@ class Sometimes:
         """Call the conditions that were never true. `count` is as in `find_violated`."""
         for name, condition in list(self.awaited.items()):
             try:
-                if _holds(_call_guarded(condition, nodes) if _is_guarded(count) else condition(nodes)):
+                if _holds(_choose_call(count)(condition, nodes)):
                     del self.awaited[name]
             except AssertionError as error:
                 raise TypeError(f"{name} of sometimes must return True or False, and not assert") from error
@@ -128,8 +129,8 @@ class Sometimes:
                 raise
 
 
-def _is_guarded(count: int) -> bool:
-    return count < 16 or count & (count - 1) == 0
+def _choose_call(count: int) -> Callable[[Invariant, Mapping[str, View]], object]:
+    return _call_guarded if count < 16 or count & (count - 1) == 0 else operator.call
 
 
 def _call_guarded(invariant: Invariant, nodes: Mapping[str, View]) -> object:

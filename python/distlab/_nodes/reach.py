@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from distlab._base.wait_words import describe_timer
 from distlab._base.word_lists import join_words
 from distlab._nodes import mistakes, promises
+from distlab._nodes.node import spell_handler
 from distlab._nodes.stage import RESTART, Stage
 from distlab._nodes.waiting_tasks import has_waiting_task
 
@@ -62,7 +63,7 @@ class ObservedStage(Stage):
 
     def list_seen(self, requests: Iterable[Tally]) -> Seen:
         """What has happened so far, with these tallies of the clients."""
-        handlers = {"on_" + kind.replace("-", "_") for kind in self.delivered}
+        handlers = set(map(spell_handler, self.delivered))
         if self.delivered:
             handlers.add("on_message")
         if any(describe_timer(name.removeprefix("_"), "fire") is None for name in self.fired):

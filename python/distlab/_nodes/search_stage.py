@@ -6,7 +6,6 @@ by its index in `ExploredStage.node_states`.
 
 from __future__ import annotations
 
-import inspect
 import json
 import random
 from collections.abc import Iterator, Sequence
@@ -18,6 +17,7 @@ from distlab import _core
 from distlab._base import draws
 from distlab._nodes import agreement, errors, invariants, promises
 from distlab._nodes.disk import Disk, NotPlainError, describe_non_plain
+from distlab._nodes.foreign_waits import find_async_handler
 from distlab._nodes.message import check_body, pack, unpack
 from distlab._nodes.node import Node
 from distlab._nodes.node_random import SearchedRandom
@@ -517,14 +517,6 @@ class ExploredStage(ObservedStage):
             self.cluster.invariants, invariants.Views(nodes), self.checks
         )
         return index
-
-
-def find_async_handler(node_class: type) -> str | None:
-    """Return the name of a handler that is an ``async def``, or None if the class has none."""
-    for name in dir(node_class):
-        if name.startswith("on_") and inspect.iscoroutinefunction(inspect.getattr_static(node_class, name)):
-            return name
-    return getattr(node_class, "_dl_async_handler", None)  # of a learner's class in another process
 
 
 def _refuse_async_handlers(node_class: type) -> None:

@@ -270,3 +270,9 @@ def test_a_parameter_applies_if_it_does_at_one_point_or_a_node_reads_it():
     cluster = dl.Cluster([Echo], workload="echo", restart=3, **QUIET)
     assert cluster.sweep(crash_rate=[0, 1], reps=1, executor="threads", progress=False).shape == (2,)
     assert dl.Cluster([Reader], workload="echo", pause=2, **QUIET).run().valid
+
+
+def test_a_timeout_under_both_names_is_refused():
+    with pytest.raises(ValueError, match="either timeout or op_timeout"):
+        dl.Cluster([Echo], timeout=1, op_timeout=2)
+    assert dl.Cluster([Echo], op_timeout=2).replace(timeout=1).settings == {"op_timeout": 1}

@@ -13,6 +13,7 @@ from typing import Any
 import numpy as np
 
 from distlab._base.aliases import Array
+from distlab._base.node_classes import CLIENT_TIMEOUT, TIMEOUT
 from distlab._inputs import params, phrase, setup_text
 from distlab._inputs.model import Model, find
 from distlab._inputs.parts import cells, components
@@ -72,8 +73,8 @@ def _list_shared_values(host: Model, text: str) -> Iterator[tuple[str, Any]]:
         value = phrase.unwrapped(written.strip())
         if _is_shared(host, inner, name):
             yield name, value
-        elif name == "op_timeout" and host._hosts_design:  # nodes have no alias, since they may own the word
-            yield "timeout", value
+        elif name == CLIENT_TIMEOUT and host._hosts_design:
+            yield TIMEOUT, value
         elif (alias := aliases.get(name)) and _is_shared(host, inner, alias.name):
             with contextlib.suppress(ValueError, TypeError):
                 number = params.convert(inner, inner.field(name), value)
