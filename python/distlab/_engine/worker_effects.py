@@ -35,6 +35,8 @@ def _prevent_change(event: str, arguments: tuple[Any, ...]) -> None:
 
 @functools.cache
 def _add_hook() -> None:
+    import filelock  # noqa: F401, a task needs it, and version 3.30 writes a file when it is imported
+
     sys.addaudithook(_prevent_change)
 
 
