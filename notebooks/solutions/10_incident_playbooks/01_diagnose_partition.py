@@ -79,3 +79,24 @@ def check_faults_located():
 
 def numbers():
     says("One monitor reports # % of", 100 * spread.mean("cuts_found")[0])
+
+
+def edit_1():
+    for nodes, monitors in (9, [2, 3]), (30, [8, 9]):
+        fewer, enough = edited(f"nodes={nodes}, vantage_points={monitors}, trials=400").mine.mean(
+            "cuts_found"
+        )
+        assert fewer < 0.5 < enough
+
+
+def edit_2():
+    mine = edited("vantage_points=9, probe_loss=0.2, probes_per_verdict=[2, 3]").mine
+    two, three = 100 * mine.mean("false_cut")
+    assert two > 1 > three
+    says("give # % false reports, after # s", three, mine.mean("time_to_verdict_mean")[1])
+
+
+def edit_3():
+    mine = edited('vantage_points=9, kind="flapping", flap_period="20s", probe_interval=[1, 2]').mine
+    often, seldom = mine.mean("cuts_found")
+    assert often > 0.74 > seldom

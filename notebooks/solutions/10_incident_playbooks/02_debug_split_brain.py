@@ -72,3 +72,28 @@ def check_deposed_leaders_are_safe():
 
 def numbers():
     says("Discarding them loses # on average, and merging #. Replaying loses #:", *by_way)
+
+
+def edit_1():
+    mine = edited("election_timeout=[0.15, 0.3, 0.6], election_spread=None").mine
+    overlap = mine.sel(check_quorum="steps down").mean("two_leaders")
+    assert (overlap < mine.sel(check_quorum="stays leader").mean("two_leaders")).all()
+    says("# to # s remain in a run", overlap.min(), overlap.max())
+
+
+def edit_2():
+    mine = edited("clients=[2, 20]").mine
+    assert (
+        mine.sel(clients=20).mean("divergent_entries") > mine.sel(clients=2).mean("divergent_entries")
+    ).all()
+    assert not mine.mean("lost").any()
+
+
+def edit_3():
+    mine = edited(
+        'crash_rate=0.5, restart="50ms", crash_disk=["kept", "lost"]',
+        then='mine.plot(y="violations")',
+        warns=["guarantee"],
+    ).mine
+    assert not mine.sel(crash_disk="kept").mean("violations").any()
+    assert (mine.sel(crash_disk="lost").mean("violations") >= 0.9).all()

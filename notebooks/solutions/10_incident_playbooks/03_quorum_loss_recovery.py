@@ -78,3 +78,26 @@ def check_restarts_are_safe():
 
 def numbers():
     says("lacks committed writes in # of the ten pairs, and the other survivor in #.", *losing)
+
+
+def edit_1():
+    outage = edited(("[0, 1]", "[0, 1, 2]")).mine.mean("unavailability")
+    assert (outage[:-1] > 2).all() and outage[-1] < 0.5
+
+
+def edit_2():
+    violations = edited('disk="lost"', then='mine.plot(y="violations")', warns=["guarantee"]).mine.mean(
+        "violations"
+    )
+    assert 0.15 <= violations[0] <= 0.25 and not violations[1:].any()
+
+
+def edit_3():
+    three = ("[0, 1]", "[0, 1, 2]"), 'nodes=5, disk="lost"'
+    cuts = (
+        'dl.fault("isolate", node=3, at="2s", lasts="3s"), dl.fault("isolate", node=4, at="2s", lasts="3s")'
+    )
+    assert edited(*three, warns=["guarantee"]).mine.mean("violations") == 0
+    assert (
+        edited(*three, ("*crashes", f"*crashes, {cuts}"), warns=["guarantee"]).mine.mean("violations") > 0.5
+    )

@@ -143,3 +143,40 @@ def check_the_recovery_load_of_the_rates_alone():
 
 def numbers():
     says("it answers # requests a second on the way up, and # on the", up[160], down[160])
+
+
+def recovers(*changes):
+    """Whether "Your turn" ends with a goodput near the load."""
+    goodput = edited(*changes, 'keep="load"').mine.series["load"]["goodput"]
+    return goodput[..., -10:].mean(axis=(-2, -1)) > 110
+
+
+def edit_1():
+    for admitted, too_short, enough in (50, 8, 12), (0, 1, 3):
+        share = "[30, 50, 70]", f"[{admitted}]"
+        assert not recovers(share, ("seconds=20", f"seconds={too_short}"))
+        assert recovers(share, ("seconds=20", f"seconds={enough}"))
+
+
+def edit_2():
+    assert list(recovers(("[30, 50, 70]", "[25, 35]"), "max_attempts=6")) == [True, False]
+
+
+def edit_3():
+    nobody_shed = "[30, 50, 70]", "[100]"
+    assert list(recovers(nobody_shed, "queue=[220, 260]").ravel()) == [True, False]
+    assert recovers(nobody_shed, 'timeout="2s"')
+
+
+def edit_own_times():
+    """To use the times of your own service"""
+    with open("calls.csv", "w") as file:
+        file.write("ms\n" + "20\n40\n90\n" * 1000)
+    own = recovers('service=dl.empirical.from_csv("calls.csv", "ms", unit="ms")')
+    assert list(own) == [True, True, False]
+
+
+def edit_watch_a_storm():
+    """To watch one begin, call"""
+    turn = edited(cell="storms = dl.rare(", then="view = storms.sel(arrival_rate=2).example.show()")
+    assert turn.view is not None

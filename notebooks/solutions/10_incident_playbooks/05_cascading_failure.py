@@ -101,3 +101,32 @@ def check_the_workers_that_wait_for_a_slow_service():
 def numbers():
     says("only # % of the requests succeed, although", good[850])
     says("Together they reach # %, but", 100 * saved["short queue and cap"].mean("success_ratio"))
+
+
+def served_at_the_end(*changes):
+    """The share of the runs of "Your turn" that still serve most requests in their last quarter."""
+    goodput = edited(*changes, 'keep="load"').mine.series["load"]["goodput"]
+    return (goodput[..., -goodput.shape[-1] // 4 :].mean(axis=-1) > 700).mean(axis=-1)
+
+
+def edit_1():
+    long, short, shortest = served_at_the_end("arrival_rate=750, timeout=[0.6, 0.5, 0.4], reps=8")
+    assert 1 > long > short > shortest == 0 and short < 0.5
+
+
+def edit_2():
+    back = 'at="5s"', 'at="5s", lasts="20s"'
+    long, medium, short = served_at_the_end(back, "arrival_rate=850, ejection_time=[10, 3, 1], reps=4")
+    assert 0 == long < medium < short == 1
+
+
+def edit_3():
+    mine = edited('arrival_rate=750, timeout="400ms", balancer="least_connections"').mine
+    says("at 400 ms, # % succeed", 100 * mine.mean("success_ratio"))
+
+
+def edit_own_times():
+    """To use the times of your own service"""
+    with open("calls.csv", "w") as file:
+        file.write("ms\n" + "20\n40\n90\n" * 1000)
+    assert served_at_the_end('service=dl.empirical.from_csv("calls.csv", "ms", unit="ms")')[1] == 1

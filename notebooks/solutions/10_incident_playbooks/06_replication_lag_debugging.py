@@ -105,3 +105,29 @@ def numbers():
     says("lag in the network lose # writes. The", network.mean("lost")[-1])
     says("in replay loses only the # that were", replay.mean("lost"))
     says("the outage lasts # s instead of # s.", outage, network.mean("unavailability")[-1])
+
+
+def edit_1():
+    six, seven = edited("apply_workers=[6, 7]", warns=["unsettled"]).mine.mean("lag_mean")
+    assert six > 1 > seven
+    assert edited('apply_time="32ms"').mine.mean("lag_mean")[0] < 1
+
+
+def edit_2():
+    lag = (
+        edited("apply_conflicts=[0, 0.1, 0.3]", warns=["unsettled"])
+        .mine.sel(apply_conflicts=0.3)
+        .mean("lag_mean")
+    )
+    says("the lag is # s with 16 workers, and # s with four", lag[-1], lag[0])
+
+
+def edit_3():
+    plots = 'for y in "read_your_writes", "success_ratio", "leader_reads": mine.plot(y=y)'
+    mine = edited(
+        'apply_workers=4, reads=1, read_routing=["follower", "token", "bounded"]',
+        then=plots,
+        warns=["unsettled"],
+    ).mine
+    assert mine.mean("read_your_writes")[0] > 0.99 and mine.mean("leader_reads")[2] > 0.99
+    assert 0.7 < mine.mean("success_ratio")[1] < 0.8

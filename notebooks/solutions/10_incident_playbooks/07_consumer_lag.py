@@ -105,3 +105,25 @@ def numbers():
     says("Twelve consumers need # minutes, and", minutes[0])
     says("the group loses the # million records", earliest)
     says("it loses all # million, as", latest)
+
+
+def minutes_to_drain(*changes):
+    return edited(*changes).mine.mean("drain_time") / 60
+
+
+def edit_1():
+    flat = minutes_to_drain()[:-1]
+    says("two partitions, and needs # minutes", flat.mean())
+    six, eight = minutes_to_drain("partitions=24, consumers=[6, 8]")
+    assert flat.max() < 1.02 * flat.min() and eight < six
+    says("eight need #.", eight)
+
+
+def edit_2():
+    more = minutes_to_drain('service="1s", consumers=24, partitions_added=12, partitions_added_at="1010s"')
+    says("No: # minutes against #, because", more, minutes_to_drain("consumers=24"))
+
+
+def edit_3():
+    even, *_, hot, hotter = minutes_to_drain('consumers=12, partitioner="key", zipf=[0, 0.4, 0.6, 0.8, 0.9]')
+    says("# minutes for even keys, # at 0.8, and # at 0.9", even, hot, hotter)

@@ -78,3 +78,24 @@ def numbers():
     says("are served again after # s on", stragglers.mean("recovery_time_mean")[0])
     says("and the mean becomes # s.", stragglers.mean("recovery_time_mean")[1])
     says("raises the loss from # writes to #.", careful, hasty)
+
+
+def edit_1():
+    mine = edited('outage="exponential(20s)", reps=40').mine
+    lost, downtime = mine.mean("lost"), mine.mean("downtime")
+    assert lost.argmax() == 2 and lost[-1] == 0
+    says("with about # lost writes", lost[2], to=5)
+    says("raises the downtime from # s to # s", downtime[0], downtime[-1])
+
+
+def edit_2():
+    copied = edited("sync_copies=1").mine
+    assert not copied.mean("lost").any()
+    longer = copied.mean("write_latency_p50") / edited().mine.mean("write_latency_p50")
+    assert set(longer.round()) == {2, 3}
+
+
+def edit_3():
+    mine = edited('outage_kind="crash", detect=[5, 50], async_lag=[1, 1.5]').mine
+    short, long = (mine.sel(detect=wait).mean("lost") for wait in (5, 50))
+    assert short[0] < 100 < short[1] and (abs(short / long - 1) < 0.1).all()

@@ -121,3 +121,33 @@ def check_no_alarm_without_the_bugs():
 
 def numbers():
     says("With the leader cut off, # % of", failed[-1])
+
+
+def finding(*changes):
+    """The percentage of the runs of "Your turn" that find the bug."""
+    return 100 - 100 * edited("clients=12", *changes).mine.mean("is_linearizable")
+
+
+def edit_1():
+    few, hundred, thousand = finding("keys=[2, 100, 1000]")
+    assert few > hundred
+    says("100 keys find it in # % of the runs, and 1,000 in # %", hundred, thousand)
+    assert finding("keys=100, read_fraction=[0.2, 0.6, 0.9]").argmax() == 1
+
+
+def edit_2():
+    says("It hides it: # % of the runs", finding("check_quorum=True"))
+
+
+def edit_3():
+    no_fault = 'faults=dl.faults(dl.fault("isolate", node="leader", at="500ms")),', ""
+    assert finding(no_fault, 'bug="retry_without_session", loss=0.15, client_pace=300, keys=1') >= 90
+
+
+def edit_own_log():
+    """For a log of your own"""
+    with open("history.jsonl", "w") as file:
+        for process, f, value in (0, "write", 1), (0, "write", 2), (1, "read", 1):
+            for kind in "invoke", "ok":
+                print(f'{{"process": {process}, "type": "{kind}", "f": "{f}", "value": {value}}}', file=file)
+    assert not dl.check_linearizable("history.jsonl")

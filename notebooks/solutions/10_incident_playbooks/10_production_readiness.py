@@ -97,3 +97,22 @@ def check_a_majority_loses_nothing():
 def numbers():
     says("the site passes # of 20", 20 - len(gate.open_lines("ticked")))
     says("With none, it passes #:", 20 - len(gate.open_lines("base")))
+
+
+def failing_lines(*changes):
+    return {line for line, verdict in edited(*changes).mine.verdicts().items() if verdict != "pass"}
+
+
+def edit_1():
+    failing = [failing_lines(f"breaker_wait={wait}") for wait in (0.1, 1, 7, 10)]
+    assert failing == [{"retry_storm"}, set(), set(), {"recovery"}]
+
+
+def edit_2():
+    assert ["sale" in failing_lines(("*=3", f"*={factor}")) for factor in (4, 5)] == [False, True]
+
+
+def edit_3():
+    two = ('"recovery", "sale"]', '"recovery", "sale", "transient_errors"]'), "max_attempts=2"
+    assert "transient_errors" not in failing_lines(*two)
+    assert "retry_storm" in failing_lines(*two, (', breaker="calls", breaker_wait="60s"', ""))
