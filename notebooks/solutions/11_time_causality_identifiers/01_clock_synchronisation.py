@@ -84,3 +84,32 @@ def check_clocks_keep_their_bounds():
 
 def numbers():
     says("ms, the clock stays about # ms off,", guess.measured)
+
+
+def edit_1():
+    mean, fastest = 1000 * edited('queueing="uniform(0ms, 10ms)"').mine.sel(samples=16).mean(
+        "sync_error_mean"
+    )
+    says("the mean wins: # ms against # ms", mean, fastest)
+    rare = edited('queueing="lognormal(median=1ms, p99=100ms)"').mine
+    says("by far: # ms against # ms", *1000 * rare.sel(samples=16).mean("sync_error_mean")[::-1])
+
+
+def edit_2():
+    nearby = 'rtt="0.2ms", queueing="exponential(0.1ms)", samples=8, drift=50'
+    mine = edited(nearby, "sync_interval=[15, 20]", then='mine.plot(y="error_bound_max")').mine
+    often, seldom = mine.sel(filter="fastest").mean("error_bound_max")
+    assert often < 0.001 < seldom
+
+
+def edit_3():
+    nearby = 'rtt="0.2ms", queueing="exponential(0.1ms)", samples=8, drift=50, sync_interval=[16, 64]'
+    mine = edited(
+        nearby,
+        'rate_correction=[0, 0.5], filter="fastest"',
+        then='mine.plot(y="offset_p99")',
+        warns=["unsettled"],
+    ).mine
+    says("falls from # ms to # ms", *1000 * mine.sel(sync_interval=64).mean("offset_p99"))
+    plain, corrected = mine.sel(sync_interval=64).mean("error_bound_max")
+    assert 1.7 < corrected / plain < 2

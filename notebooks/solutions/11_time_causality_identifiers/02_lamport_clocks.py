@@ -74,3 +74,27 @@ def check_clock_condition():
 
 def numbers():
     says("before the other in only # % of", guess.measured)
+
+
+def edit_1():
+    mine = edited('delay="100ms", skew=[0.04, 0.05, 0.06, 0.07]').mine
+    assert list(mine.sel(scheme="wall").mean("reversed") > 0) == [False, False, True, True]
+
+
+def edit_2():
+    mine = edited("nodes=[8, 64]", then='mine.plot(y="false_order")', warns=["unsettled"]).mine.sel(skew=0)
+    few, many = (100 * mine.sel(nodes=nodes).mean("false_order") for nodes in (8, 64))
+    says("either clock, # % or # % of", *sorted(few))
+    for share in many:
+        says("and # % among 64", share)
+
+
+def edit_3():
+    ring, everybody = (
+        edited(*change, cell="logs = dl.sweep(").logs.sel(processes="many services", stamp_gap=50)
+        for change in (["peers=1"], [])
+    )
+    says(
+        "# % are cause and effect, instead of # %",
+        *(100 * one.mean("causal_at_gap") for one in (ring, everybody)),
+    )

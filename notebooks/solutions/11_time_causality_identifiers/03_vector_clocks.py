@@ -67,3 +67,27 @@ def check_full_vectors_are_exact():
 def numbers():
     says("With 5 of 20 entries, # % of", alarms[1])
     says("a single entry already spoils # %. No", alarms[4])
+
+
+def edit_1():
+    mine = edited("peers=1, events=[2000, 8000]").mine.sel(vector_entries=15)
+    says("# % false conflicts after 2000 events, and # % after", *100 * mine.mean("false_concurrency"))
+
+
+def edit_2():
+    no_entries = "vector_entries=[5, 15],", ""
+    plot = 'mine.plot(x="events", y="bytes_per_message")'
+    mine = edited(no_entries, 'vector="changes", peers=[1, 2, 3, 5]', then=plot).mine
+    *_, three, five = mine.sel(events=2000).mean("bytes_per_message")
+    says("take # bytes in a run of 2000 events; with three, #.", five, three)
+    long = edited(no_entries, 'vector="changes", peers=3, events=[2000, 10_000]').mine
+    says("already cost about # bytes", long.mean("bytes_per_message")[1], to=10)
+
+
+def edit_3():
+    removed = ("vector_entries=[5, 15],", ""), (' vector="pruned",', "")
+    plot = 'mine.plot(x="events", y="missed_concurrency")'
+    mine = edited(*removed, 'scheme=["lamport", "vector"]', then=plot).mine
+    lamport, vector = mine.sel(events=2000).mean("missed_concurrency")
+    says("Nearly all: # % of", 100 * lamport)
+    assert vector == 0

@@ -79,3 +79,31 @@ def numbers():
     says("who has ever written: to # bytes on", by_client.mean("context_bytes")[-1])
     says("with thirty clients, instead of #.", by_replica.mean("context_bytes")[-1])
     says("the largest read has # siblings in", cautious.mean("siblings_max")[-1])
+
+
+def edit_1():
+    lost = edited(then='mine.plot(y="lost_writes")').mine.sel(siblings_policy="plain").mean("lost_writes")
+    assert lost.argmax() == 0 and lost[:-1].all() and lost[-1] == 0
+    says("loses # % of the writes. Only", 100 * lost[0])
+
+
+def edit_2():
+    mine = edited(
+        "nodes=3, send_fraction=[0.05, 0.3, 0.6, 0.9]", then='mine.plot(y="lost_writes")', warns=["unsettled"]
+    ).mine
+    says("falls only from # % to # %", *100 * mine.sel(siblings_policy="plain").mean("lost_writes")[[0, -1]])
+
+
+def edit_3():
+    policies = 'siblings_policy=["vv_clients", "dvv"]'
+    mine = edited(
+        policies,
+        "nodes=3, clients=[3, 10, 30, 100]",
+        then='mine.plot(y="context_bytes")',
+        warns=["unsettled"],
+    ).mine
+    by_clients, by_dots = (
+        mine.sel(siblings_policy=one).mean("siblings_mean") for one in ("vv_clients", "dvv")
+    )
+    assert (by_clients == by_dots).all()
+    says("takes # bytes instead of #.", *mine.sel(clients=100).mean("context_bytes"))

@@ -88,3 +88,26 @@ def numbers():
     says("message. Here it reaches about #. With 48", hybrid.mean("hlc_counter_max")[-1])
     says("100 ms, wall clocks break # % of", 100 * by_wall.mean("broken_snapshots")[-1])
     says("The price is restarts: # in 1000", database.mean("uncertainty_restarts")[4])
+
+
+def edit_1():
+    lead = edited().mine.sel(max_offset="with a limit").mean("hlc_lead_max")
+    assert lead[3] > 2 * lead[-1]
+    back = edited("jump=-2", then='mine.plot(y="refused")').mine.sel(max_offset="with a limit")
+    says(
+        "messages, # % of all, and its own lead is still # s",
+        100 * back.mean("refused"),
+        back.mean("hlc_lead_max"),
+    )
+
+
+def edit_2():
+    mine = edited("jump=0, max_offset=[0.05, 0.1, 0.15, 0.2, 0.25]", then='mine.plot(y="refused")').mine
+    assert list(mine.mean("refused") > 0) == [True, True, True, False, False]
+    says("At 100 ms, # % of the messages", 100 * mine.mean("refused")[1])
+
+
+def edit_3():
+    busy = "jump=0, max_offset=None, event_rate=[100, 1000, 10_000, 100_000], events=20_000"
+    mine = edited(busy, then='mine.plot(y="hlc_counter_max")', warns=["unsettled"]).mine
+    says("the traffic: #, #, # and #.", *mine.mean("hlc_counter_max"))

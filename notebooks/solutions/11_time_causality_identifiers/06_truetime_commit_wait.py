@@ -74,3 +74,34 @@ def numbers():
     says("a wait of 7 ms, # % of", guess.measured)
     says("such a counter takes only # writes a", waits.mean("throughput")[4])
     says("grows between synchronisations, and averages # ms. A", 1000 * clock["error_bound"].mean())
+
+
+def edit_1():
+    mine = edited('write_gap="5ms", wait_factor=[1.2, 1.3]').mine
+    assert list(mine.sel(clock_spread="worst clocks").mean("inversions") > 0) == [True, False]
+    assert not edited('write_gap="14ms"').mine.mean("inversions").any()
+
+
+def edit_2():
+    mine = edited('wait_factor=0, replication=["1ms", "5ms", "10ms", "15ms"]').mine
+    assert not mine.sel(replication="15ms").mean("inversions").any()
+    says("With 10 ms, # % are, or # % with", *100 * mine.sel(replication="10ms").mean("inversions"))
+
+
+def edit_3():
+    cut = 'faults=dl.faults(dl.fault("isolate", node=0, at="2s"))'
+    mine = edited(
+        "wait_factor=2, drift=200, duration=[20, 100, 500]", cut, then='mine.plot(y="latency_max")'
+    ).mine
+    assert not mine.mean("inversions").any()
+    says("slowest write takes # s after", mine.sel(duration=500).mean("latency_max").max())
+
+
+def edit_4():
+    with open("replication.csv", "w") as file:
+        file.write("ms\n" + "3\n4\n8\n" * 1000)
+    own = 'replication=dl.empirical.from_csv("replication.csv", "ms", unit="ms")'
+    for error, added in ('clock_error="7ms"', 9), ('clock_error="1ms"', 0):
+        mine = edited(own, error, ('y="inversions"', 'y="latency_mean"')).mine
+        latency = 1000 * mine.sel(clock_spread="random clocks").mean("latency_mean")
+        assert abs(latency[-1] - latency[0] - added) < 0.2

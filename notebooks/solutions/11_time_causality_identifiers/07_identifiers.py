@@ -96,3 +96,24 @@ def numbers():
     says("but some orders wait for # s.", jumps.mean("latency_max"))
     says("Without it, # % of the ids", 100 * ignored.mean("duplicates") / shop["ids"])
     says("with the same worker number, # % of", 100 * twins.mean("duplicates") / shop["ids"])
+
+
+def edit_1():
+    no_skew = 'skew=["0ms", "2ms", "5ms", "10ms"],', ""
+    mine = edited(no_skew, 'scheme="sequence", sequence_cache=[1, 10, 100]', warns=["unsettled"]).mine
+    none, ten, hundred = mine.mean("lookback_max")
+    assert none == 0 and hundred > 2
+    says("ids that are # s apart, and blocks", ten)
+
+
+def edit_2():
+    mine = edited(
+        'worker_ids="random", skew=0, reps=50, nodes=[25, 35, 50]', then='mine.plot(y="collision")'
+    ).mine
+    fewer, about_half, more = mine.mean("collision")
+    assert fewer < 0.4 < about_half < 0.6 < more
+
+
+def edit_3():
+    same = 'worker_ids="same", skew=0, ids=100, arrival_rate=[1, 10, 100, 1000]'
+    assert list(edited(same, then='mine.plot(y="collision")').mine.mean("collision")[[0, 2]]) == [0, 1]
