@@ -76,3 +76,36 @@ def numbers():
     says("16 of them give #, where Amdahl's law gives #.", at_random[4], amdahl.mean("speedup")[4])
     says("Sixteen machines now give # instead of #.", grown[-1], same[-1])
     says("The fit gives s = # % and k = # %", 100 * fit.contention.value, 100 * fit.coherency.value)
+
+
+def edit_1():
+    usual, work, turn = (
+        edited("clients=[8, 48]", *change).mine.mean("throughput")
+        for change in ([], ['think_time="exponential(47.5ms)"'], ['service="exponential(2.5ms)"'])
+    )
+    says("raises # requests a second to #, and halving the turn only to #.", usual[0], work[0], turn[0])
+    says("matters: # become #.", usual[1], turn[1])
+    assert abs(work[1] / usual[1] - 1) < 0.02
+
+
+def edit_2():
+    exact = edited('think_time="95ms", service="5ms"').mine
+    assert (abs(exact.mean("throughput") - [min(10 * n, 200) for n in exact.coords["clients"]]) < 1).all()
+    corner, by_chance = (one.sel(clients=20).mean("throughput") for one in (exact, edited().mine))
+    says("chance costs # of # requests", corner - by_chance, corner)
+
+
+def edit_3():
+    fit = edited(
+        then='fit = dl.fit_scalability(mine.coords["clients"], mine.mean("throughput")); fit.plot()'
+    ).fit
+    assert fit.contention.value < 0.001
+    says("a coherency of # % and a peak at # machines", 100 * fit.coherency.value, fit.peak.value)
+
+
+def edit_own_file():
+    """pass the name of a CSV file with these two columns"""
+    with open("usl.csv", "w") as file:
+        file.write("clients,tps\n1,1000\n2,1850\n4,3160\n8,4790\n16,5970\n24,6080\n")
+    fit = edited(("(tested, measured)", '("usl.csv")'), cell="fit = dl.fit_scalability(").fit
+    assert abs(fit.contention.value - 0.08) < 0.002

@@ -66,3 +66,26 @@ def numbers():
     says("they cost as much as # small ones", bigger.mean("cost")[-1])
     says("Ben needs only # machines and Ann #, so she", *fleets)
     says("times the mean, renting costs # % as", bill[4])
+
+
+def edit_1():
+    mine = edited().mine
+    up, out = (mine.sel(shape=shape).mean("latency_mean") for shape in ("up", "out"))
+    says("By # at night, and by # at 36", *(out / up)[[0, -1]])
+    five = edited(("nodes=4", "nodes=5")).mine.sel(shape="out").mean("latency_mean")
+    assert five[-1] < up[-1] and up[0] < 0.09 < five[0]
+
+
+def edit_2():
+    long = [(f"exponential({mean}ms)", f"lognormal(mean={mean}ms, scv=20)") for mean in (25, 50, 100)]
+    mine = edited(*long, then='mine.plot(y="latency_p50")').mine
+    up, out = (mine.sel(shape=shape).mean("latency_p50") for shape in ("up", "out"))
+    assert list(out < up) == [False, False, True, True, True]
+
+
+def edit_3():
+    faster = 'nodes=4, service="exponential(100ms)"', 'nodes=3, service="exponential(77ms)"'
+    four, three = (edited(*change).mine.sel(shape="out").mean("latency_mean") for change in ([], [faster]))
+    for latency in four, three:
+        says("both give about # ms", 1000 * latency[-2], to=10)
+    assert three[-1] > four[-1]

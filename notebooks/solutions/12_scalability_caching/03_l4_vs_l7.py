@@ -64,3 +64,23 @@ def check_connections_at_the_fullest_server():
 def numbers():
     says("server gets # times its share, and # % of the", busiest, 100 * four.mean("unconnected")[1])
     says("when the average one is # % busy.", 100 / busiest)
+
+
+def edit_1():
+    mine = edited(then='mine.plot(y="imbalance")').mine
+    p99 = 1000 * mine.mean("latency_p99")
+    assert p99[1] < 250 < p99[2]
+    says("every tenth, the p99 is # ms", p99[2], to=10)
+    says("over the run is only #:", mine.mean("imbalance")[2])
+
+
+def edit_2():
+    fewer, enough = edited("requests_per_connection=100, connections=[100, 200]").mine.mean("latency_p99")
+    assert fewer > 0.25 > enough
+
+
+def edit_3():
+    alike = edited('balancer="least_connections"', warns=["flat_axis"]).mine
+    says("Yes, # ms.", 1000 * alike.mean("latency_p99")[-1])
+    unequal = edited('balancer="least_connections", zipf=0.7', warns=["flat_axis", "overload"]).mine
+    says("the p99 is # s in this", unequal.mean("latency_p99")[-1])

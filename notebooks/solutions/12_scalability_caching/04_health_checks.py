@@ -101,3 +101,58 @@ def numbers():
     says("With the deep check, # % of the requests fail. With the shallow one, # % do.", *failed)
     waiting = rushes.sel(setup="probes wait", offered_load=0.9)
     says("load, with probes that wait, # % of", 100 * (1 - waiting.mean("success_ratio")))
+
+
+def failed_requests(*changes):
+    """In per cent at each load: if the balancer never fails open, and if it does."""
+    mine = edited(*changes).mine
+    return (
+        100 - 100 * mine.sel(panic_threshold=one).mean("success_ratio")
+        for one in ("never fail open", "fail open")
+    )
+
+
+def edit_1():
+    never, opening = failed_requests("queue=None")
+    assert list(opening < never) == [False, False, True, True, True]
+    says("and # % fail, against # % with", never[2], opening[2])
+
+
+def edit_2():
+    (_, once), (never, retried) = failed_requests(), failed_requests("max_attempts=3")
+    says("fall from # % to # %", once[0], retried[0])
+    assert (abs(retried - never)[-2:] < 2).all()
+
+
+def edit_3():
+    no_faults = 'faults=dl.faults(*(dl.fault("crash", node=n, at="1s") for n in range(12))),', ""
+    probes = "probe_loss=0.3, health_failures=[1, 2, 3, 5], offered_load=0.2, panic_threshold=0"
+    ejections = edited(no_faults, probes, ('y="success_ratio"', 'y="false_ejections"')).mine.mean(
+        "false_ejections"
+    )
+    says("There are about #, #,", *ejections[:2], to=10)
+    says("# and # false ejections", *ejections[2:])
+
+
+def edit_latency_of_own_rule():
+    """Plot `latency_mean` too."""
+    yours = edited(cell="yours = dl.sweep(", then='yours.plot(y="latency_mean")').yours
+    own, usual = (yours.sel(balancer=one).mean("success_ratio") for one in ("yours", "round robin"))
+    assert (abs(own - usual) < 0.01).all()
+
+
+def edit_sweep_an_argument():
+    """An argument `x` of `__init__` can be swept"""
+    own = (
+        "class Mine(Balancer):\n"
+        "    def __init__(self, x=1): super().__init__(); self.x = x\n"
+        "    def choose(self, servers): return sorted(servers, key=self.errors.__getitem__)[: -self.x]\n"
+    )
+    changes = (
+        ("yours = ", own + "yours = "),
+        (": Balancer,", ": Mine,"),
+        ("seed=1,", 'seed=1, **{"balancer.x": [1, 2]}'),
+    )
+    yours = edited(*changes, "failing_servers=2", cell="yours = dl.sweep(").yours
+    one, two = yours.sel(balancer="yours").mean("success_ratio")
+    assert two > one + 0.03

@@ -91,3 +91,23 @@ def numbers():
         *requests(load.sel(write_rate=400)),
     )
     says("the crash loses about #. Writers", risk.mean("lost")[-1], to=100)
+
+
+def edit_1():
+    mine = edited("keys=10_000, zipf=[0, 0.9, 1.1]").mine.sel(pattern="write_behind")
+    even, less, enough = mine.mean("origin_write_rate")
+    assert even > 380 and less > 210 > enough > 170
+
+
+def edit_2():
+    mine = edited("capacity=50").mine
+    saved = 1 - mine.sel(pattern="write_through").mean("origin_rate") / mine.sel(pattern="cache_aside").mean(
+        "origin_rate"
+    )
+    assert 0.2 < saved[0] < 0.3 and (abs(saved[1:]) < 0.03).all()
+
+
+def edit_3():
+    mine = edited("keys=100, flush_interval=[0.35, 0.45]").mine
+    shorter, longer = mine.sel(pattern="write_behind").mean("origin_write_rate")
+    assert shorter > 200 > longer

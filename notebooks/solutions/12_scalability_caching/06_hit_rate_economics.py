@@ -112,3 +112,64 @@ def numbers():
     says("Today, the cheapest size is about #. With", tried[today])
     says("and the cheapest size is about #, with # % hits", tried[next_year], 100 * (1 - misses[next_year]))
     says("the largest cache has # % hits", 100 * brief[1])
+
+
+def behind_lru(*changes):
+    mine = edited(*changes).mine
+    return (mine.sel(policy="LRU").mean("hit_ratio") - mine.sel(policy="sampled").mean("hit_ratio")).max()
+
+
+def edit_1():
+    assert behind_lru(("samples=1", "samples=2")) > 0.01 > behind_lru(("samples=1", "samples=5"))
+
+
+def edit_2():
+    newest = "keys[max(drawn, key=lambda k: idle[k])]", "min(zip(idle, keys))[1]"
+    mine = edited(newest, "scan_fraction=1, scan_keys=100").mine
+    own, lru, best = (mine.sel(policy=one).mean("hit_ratio") for one in ("sampled", "LRU", "MIN"))
+    assert not lru.any() and (abs(own - best) < 0.01).all()
+    says("equals MIN: # % with", 100 * own[-1])
+
+
+def edit_3():
+    mine = edited("zipf=0").mine
+    chance, lru, best = (mine.sel(policy=one).mean("hit_ratio") for one in ("sampled", "LRU", "MIN"))
+    assert (abs(lru - chance) < 0.005).all() and (best > 2 * chance).all()
+
+
+def edit_sweep_an_argument():
+    """An argument with a default, such as `weight=2`, can be swept too"""
+    own = (
+        "def evict(keys, hits, idle, weight=2):\n"
+        "    return max(zip(idle, hits, keys), key=lambda e: e[0] - weight * e[1])[2]\n"
+    )
+    axis = (
+        'policy={"yours": evict, "LRU": "lru", "S3-FIFO": "s3_fifo"}',
+        'policy=evict, **{"policy.weight": [1, 2, 4]}',
+    )
+    yours = edited(("yours = ", own + "yours = "), axis, cell="yours = dl.sweep(").yours
+    light, _, heavy = yours.sel(capacity=30).mean("hit_ratio")
+    assert heavy > light
+
+
+def edit_own_requests():
+    """Replace `requests` with the path of a web server's access log"""
+    line = '10.0.0.1 - - [01/Jan/2025:12:00:{:02} +0000] "GET /product/{} HTTP/1.1" 200 512\n'
+    keys = [n * n % 97 % (1 + n % 40) for n in range(600)]
+    files = {
+        "access.log": "".join(line.format(n // 10, key) for n, key in enumerate(keys)),
+        "table.csv": "key,size\n" + "".join(f"/product/{key},512\n" for key in keys),
+        "keys.txt": "".join(f"/product/{key}\n" for key in keys),
+    }
+    shown = set()
+    for name, text in files.items():
+        with open(name, "w") as file:
+            file.write(text)
+        turn = edited(
+            ("dl.miss_ratios(", "(own := dl.miss_ratios("),
+            (".plot()", ").plot()"),
+            f"requests={name!r}",
+            cell="default_rng(1).zipf",
+        )
+        shown.add(tuple(turn.own.miss_ratio["lru"]))
+    assert len(shown) == 1

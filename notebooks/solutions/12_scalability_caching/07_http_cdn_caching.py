@@ -88,3 +88,23 @@ def numbers():
     says("One cache passes on # % of the requests for this page, and 50 edges pass on # %", *passed[[0, 3]])
     without, behind = 100 * cdn.sel(edges=50).mean("edge_hit_ratio")
     says("only # % of the requests are answered by the nearest edge, against # % without", behind, without)
+
+
+def edit_1():
+    mine = edited("ttl=[700, 1000]").mine
+    assert list(mine.mean("stale_fraction") <= 0.05) == [True, False]
+    says("About # %, with a TTL", 100 * mine.mean("edge_hit_ratio")[0])
+    purged = edited('invalidate="delete", ttl=[6000, 100_000]').mine
+    says("With purges, # % at 6000 s, and at most # %", *100 * purged.mean("edge_hit_ratio"))
+
+
+def edit_2():
+    before, after = (edited(*change).mine.sel(ttl=60) for change in ([], ["stale_while_revalidate=3600"]))
+    says("edge hits rise from # % to # %", *(100 * one.mean("edge_hit_ratio") for one in (before, after)))
+    assert abs(after.mean("origin_rate") / before.mean("origin_rate") - 1) < 0.02
+    assert 0.08 < after.mean("stale_fraction") < 0.13
+
+
+def edit_3():
+    less, enough = edited("ttl=60, read_rate=[7, 8], duration=3000").mine.mean("edge_hit_ratio")
+    assert less < 0.9 < enough

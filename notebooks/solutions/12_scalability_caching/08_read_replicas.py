@@ -78,3 +78,26 @@ def check_capacity_of_ten_replicas():
 def numbers():
     says("Ten replicas take only # times the", capacity[4])
     says("the reads take at most # ms. The", 1000 * above.read_latency_p99)
+
+
+def edit_1():
+    mine = edited("duration=100, followers=[4, 5]").mine
+    lag, p99 = 1000 * mine.mean("lag_max"), 1000 * mine.mean("read_latency_p99")
+    assert min(lag[0], p99[0]) > 500
+    says("against about # ms and # ms", lag[1], p99[1], to=10)
+
+
+def edit_2():
+    ten = edited("followers=10, slow_follower=[1, 1.25, 1.5, 2]").mine.mean("lag_max")
+    assert list(ten > 0.5) == [False, False, False, True]
+    assert edited("followers=20, slow_follower=[1.5, 2]").mine.mean("lag_max")[-1] > 0.5
+
+
+def edit_3():
+    overload = "followers=10, read_rate=3000, write_rate=750"
+    plain, bounded = (
+        edited(overload).mine,
+        edited(overload, 'read_routing="bounded", max_staleness="100ms"').mine,
+    )
+    assert bounded.mean("lag_max") < 0.1 < plain.mean("lag_max") and bounded.mean("success_ratio") == 1
+    says("from about # ms to # ms", *(1000 * one.mean("read_latency_p99") for one in (plain, bounded)), to=10)

@@ -64,3 +64,21 @@ def numbers():
     says("of 32 shards is still # % busy", 100 * by_id.mean("offered_max")[-1])
     says("the busiest falls to # %", 100 * by_customer.mean("offered_max")[-1])
     says("takes only # calls", hops)
+
+
+def edit_1():
+    crash = 'faults=dl.faults(dl.fault("crash", node=0, at=0))'
+    mine = edited(crash, ('y="latency_mean"', 'y="success_ratio"')).mine
+    assert not mine.sel(data_model="document").mean("success_ratio").any()
+    says(
+        "but only # % of the graph's",
+        100 - 100 * mine.sel(data_model="graph", nodes=32).mean("success_ratio"),
+    )
+
+
+def edit_2():
+    mine = edited(
+        'query="also_bought", nodes=32, products=[4000, 1000]', ('y="latency_mean"', 'y="lookup_width"')
+    ).mine
+    documents, graph = (mine.sel(data_model=one).mean("lookup_width") for one in ("document", "graph"))
+    assert list(graph > documents) == [False, True]

@@ -106,3 +106,28 @@ def check_no_stale_read_if_writes_wait_for_all():
 def numbers():
     says("no request fails, but # % of the", 100 * anywhere.mean("stale_fraction"))
     says("so # % of the reads are stale", 100 * cassandra.mean("stale_fraction")[0])
+
+
+def edit_1():
+    any_one, any_two = (edited(*change).mine for change in ([], [("ANY 1", "ANY 2")]))
+    assert not any_two.mean("stale_fraction").any()
+    says(
+        "# ms instead of # ms at a factor",
+        *(1000 * one.mean("write_latency_p50")[-1] for one in (any_two, any_one)),
+    )
+    on_disk = edited(("ANY 1", "ANY 2"), ("remote_apply", "on")).mine
+    says("With on, # % are still stale", 100 * on_disk.mean("stale_fraction")[-1])
+
+
+def edit_2():
+    mine = edited(
+        'faults=dl.faults(dl.fault("isolate", node=2, at="3s"))', then='mine.plot(y="staleness_max")'
+    ).mine
+    says("As old as the partition: # s", mine.mean("staleness_max")[0])
+
+
+def edit_3():
+    cut = 'faults=dl.faults(dl.fault("isolate", node=2, at="3s"))'
+    plain, bounded = edited(cut).mine, edited(cut, 'read_routing="bounded", max_staleness="2s"').mine
+    assert (bounded.mean("staleness_max") <= 2).all() and (bounded.mean("success_ratio") == 1).all()
+    says("# % instead of # % are stale", *(100 * one.mean("stale_fraction")[0] for one in (bounded, plain)))

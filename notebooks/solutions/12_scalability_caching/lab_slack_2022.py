@@ -104,3 +104,21 @@ def check_the_threshold_is_where_the_wait_reaches_the_timeout():
 
 def numbers():
     says("The rollout ends at # s", day["last_change_time"])
+
+
+def edit_more_loads():
+    """Then add loads to this sweep."""
+    recovered = edited(("[100, 600]", "[100, 150, 500, 600]"), cell="loads = dl.sweep(").loads.mean(
+        "recovered"
+    )
+    assert list(recovered) == [1, 1, 0, 0]
+
+
+def edit_try_a_design():
+    """Try a design before you hand it in."""
+    design = "lab.design({})", 'lab.design({"web.backoff": "500ms"})'
+    mild, hard = (
+        edited(design, *change, cell="troubles = {").mine.sel(faults="one empty node").mean("success_ratio")
+        for change in ([], [("node=cache.1", "node=cache")])
+    )
+    assert hard < 0.7 < mild
