@@ -62,3 +62,35 @@ def numbers():
     says("So # % of the periods", 100 * limited.mean("proxy_throttled_fraction")[-1])
     says("and # % fail. With one retry in each sidecar, # % fail", *100 * (1 - gain.mean("success_ratio")))
     says("down for # s a day, and with sidecars for # s", *86400 * (1 - fate.mean("availability")))
+
+
+def added_ms(*changes):
+    return 1000 * edited(*changes).mine.mean("added_latency_p99")
+
+
+def edit_1():
+    none, _, whole = added_ms("proxy_quota=0.2, quota_burst=[0, 0.5, 1]")
+    short, long = added_ms('proxy_quota=0.2, quota_period=["20ms", "1s"]')
+    says("added p99 from about # ms", none, to=10)
+    says("to # ms, and a period of 1 s cuts it to # ms", whole, long)
+    assert short > none
+
+
+def edit_2():
+    large = added_ms("arrival_rate=600, proxy_quota=[2, 2.5, 3, 4], proxy_threads=8, app_threads=16")
+    says("No: it adds # ms", large[0])
+
+
+def edit_3():
+    mine = edited("app_error_probability=0.3, max_attempts=[1, 2, 3]").mine.sel(proxy_quota=0.2)
+    says("# %, # % and # % succeed", *100 * mine.mean("success_ratio"))
+    says("quota: about #, # and # ms", *1000 * mine.mean("added_latency_p99"), to=10)
+
+
+def edit_own_traffic():
+    """To try the bursts of your own traffic"""
+    with open("access.log", "w") as file:
+        for n in range(1200):  # bursts of 30 requests, twice a second
+            time = f"12:00:{n // 30 / 2 + n % 30 / 1000:06.3f}"
+            print(f'10.0.0.1 - - [01/Jan/2025:{time} +0000] "GET / HTTP/1.1" 200 512', file=file)
+    assert added_ms('arrival_times=dl.arrivals("access.log")')[0] > 1.5 * added_ms()[0]

@@ -76,3 +76,21 @@ def check_calls_that_change_the_version():
 def numbers():
     says("to the interval, and reach # %. An", 100 * (1 - timer.mean("success_ratio")[-1]))
     says("With a random choice, # % of all", 100 * split.mean("crossed_fraction")[0])
+
+
+def edit_1():
+    mine = edited("refresh_interval=[1, 2, 5, 30, 35]", then='mine.plot(y="latency_p999")').mine
+    assert list(mine.mean("latency_p99") > 0.09) == [False, False, False, False, True]
+    assert list(mine.mean("latency_p999") > 0.09) == [False, True, True, True, True]
+
+
+def edit_2():
+    assert edited("arrival_rate=20, refresh_interval=None").mine.mean("latency_p99") < 0.05
+
+
+def edit_3():
+    timer = (' lookup_time="100ms",', ""), "refresh_interval=30"
+    mine = edited(*timer, "shards=[20, 200]", then='mine.plot(y="success_ratio")').mine
+    says("No: # % and # % differ", *100 - 100 * mine.mean("success_ratio"))
+    failed = 100 - 100 * edited(*timer, "move_interval=[60, 10]").mine.mean("success_ratio")
+    says("# % fail where the formula says 25 %; with one every 10 s, # %", *failed)

@@ -58,3 +58,17 @@ def check_p99_of_native_histograms():
 def numbers():
     says("the average one counts # %. With running", 100 * deltas.mean("counted_share")[-1])
     says("dashboard shows a p99 of # s, although", rollout.mean("classic_quantile")[1])
+
+
+def edit_1():
+    tiny, huge = (edited(factor).mine for factor in ("drift_factor=1.01", "drift_factor=10"))
+    says("the dashboard shows # s. At 10", tiny.mean("classic_quantile"))
+    assert abs(huge.mean("classic_quantile") / edited().mine.mean("classic_quantile")[0] - 1) < 0.1
+
+
+def edit_2():
+    four = edited("quantile=0.5").mine.sel(drift_factor=1.5)
+    says("it shows # ms instead", 1000 * four.mean("classic_quantile"), to=10)
+    says("ms instead of # ms.", 1000 * four.mean("true_quantile"))
+    one = edited("quantile=0.5, drifted_servers=1").mine
+    assert (abs(one.mean("classic_quantile") / one.mean("true_quantile") - 1) < 0.25).all()

@@ -74,3 +74,29 @@ def check_no_loss_with_a_probe():
 
 def numbers():
     says("is down for one start-up: # s in", unprobed.sel(startup_time=30).mean("unavailability"))
+
+
+def seconds_lost(*changes):
+    return edited(*changes).mine.mean("unavailability")
+
+
+def edit_1():
+    says("falls only from # s to # s", *seconds_lost()[[0, -1]])
+    says("it rises to # s", seconds_lost('balancer="least_connections"')[-1])
+
+
+def edit_2():
+    assert list(seconds_lost("max_attempts=2, retry_other_replica=True") > 0) == [
+        True,
+        True,
+        True,
+        False,
+        False,
+    ]
+
+
+def edit_3():
+    late = 'health_check="shallow", health_interval=1, panic_threshold=0, removal_delay=5'
+    assert seconds_lost(late, "stop_delay=4").all() and not seconds_lost(late, "stop_delay=5").any()
+    killed = seconds_lost(late, "stop_delay=5, grace_period=2")
+    says("and # to # s are lost", killed.min(), killed.max())

@@ -85,3 +85,31 @@ def numbers():
     says("of 16 shards has # times the", sharded.mean("imbalance")[-1])
     hits = joins["remainder"].tables["load"]["hit_ratio"][-30:]
     says("stays at about # % hits.", 100 * hits["num"].sum() / hits["den"].sum())
+
+
+def hits_at_the_end(*changes):
+    """The hit ratio of "Your turn" in per cent, long after the shards have doubled."""
+    hits = edited(*changes, 'keep="load"').mine.sel(change=16).series["load"]["hit_ratio"]
+    return 100 * hits[..., -3:].mean(axis=(-2, -1))
+
+
+def edit_1():
+    three, four = hits_at_the_end("workers=[3, 4]")
+    says("sticks at about # %", three)
+    assert four > 95
+
+
+def edit_2():
+    short, long = hits_at_the_end("queue=[280, 320]")
+    assert short > 95 and long < 90
+
+
+def edit_3():
+    assert hits_at_the_end('pattern="read_through"') > 95
+
+
+def edit_own_times():
+    """To use the times of your own database"""
+    with open("queries.csv", "w") as file:
+        file.write("ms\n" + "2\n4\n9\n" * 1000)
+    assert hits_at_the_end('query=dl.empirical.from_csv("queries.csv", "ms", unit="ms")') > 95

@@ -75,3 +75,29 @@ def numbers():
     says("time on one leaf, and # ms on", cost[6], to=100)
     says("The results cover # % of", 100 * gaps.mean("completeness"))
     says("on average, but # % of", 100 * gaps.mean("degraded"))
+
+
+def edit_1():
+    mine = edited('work="1s"').mine
+    median, p99 = 1000 * mine.mean("latency_p50"), 1000 * mine.mean("latency_p99")
+    assert [mine.coords["fanout"][one.argmin()] for one in (median, p99)] == [50, 2]
+    says("for the median (# ms)", median.min())
+    says("for the p99 (# ms)", p99.min(), to=10)
+
+
+def edit_2():
+    hedged = edited('hedge_after="30ms", hedge_budget=0.05', warns=["setting"]).mine.mean("latency_p99")
+    assert list(hedged < 0.1) == [False] * 4 + [True] * 3
+    says("falls from # s to # ms", edited().mine.mean("latency_p99")[4], 1000 * hedged[4])
+
+
+def edit_3():
+    says("the median falls to # ms with 100", 1000 * edited("correlation=1").mine.mean("latency_p50")[-1])
+
+
+def edit_own_times():
+    """To use the call times of your own servers"""
+    with open("calls.csv", "w") as file:
+        file.write("ms\n" + "2\n4\n9\n" * 1000)
+    mine = edited('overhead=dl.empirical.from_csv("calls.csv", "ms", unit="ms")').mine
+    assert abs(mine.mean("latency_p50")[-1] - 0.010) < 0.0005

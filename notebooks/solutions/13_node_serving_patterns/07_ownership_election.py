@@ -90,10 +90,7 @@ def claim_rules():
 
 def claim_own_candidate():
     """When your candidate passes, sweep it"""
-    solution = Path(claim_own_candidate.__code__.co_filename)
-    notebook = solution.parents[2] / solution.parent.name / f"{solution.stem}.ipynb"
-    cells = json.loads(notebook.read_text(encoding="utf-8"))["cells"]
-    (pasted,) = re.findall(r"```python\n(.*?)```", "".join("".join(c["source"]) for c in cells), re.DOTALL)
+    pasted = pasted_code()
     scope = {"dl": dl, "__name__": "__main__"}
     exec(task.key["answer"] + pasted.replace("reps=20", 'reps=4, executor="threads"'), scope)  # noqa: S102
     assert scope["own"].mean("violated")[[0, -1]].tolist() == [0, 1]
@@ -118,3 +115,60 @@ def numbers():
     shares = 100 * (1 - 30 / WEEK), 100 * (1 - guess.measured / WEEK)
     says("an owner # % of the time with the restart, and # % with", *shares)
     says("For # s, two", frozen.overlap)
+
+
+def edit_1():
+    gaps = edited().mine.mean("unavailability")
+    says("(# s without an owner; # s at every 4 s)", *gaps[2:4])
+    assert list(edited("loss=0.3, renew=[1, 2]").mine.mean("unavailability") < 5) == [True, False]
+
+
+def edit_2():
+    cut = 'loss=0, failure="cut_off", drift=50_000, clock_spread="worst", lease_margin=[0.01, 0.05, 0.1]'
+    mine = edited(cut, "renew=3", ('y="unavailability"', 'y="overlap"'), warns=["setting"]).mine
+    *overlaps, none = mine.mean("overlap")
+    says("# s, # s and not at all", *overlaps)
+    assert none == 0
+
+
+def edit_3():
+    mine = edited('failure="none", loss=0, delay=[1.8, 2.1, 4.3, 4.6], renew=[1, 6], reps=2').mine
+    assert list(mine.sel(renew=6).mean("unavailability") > 20) == [False, True, True, True]
+    assert list(mine.sel(renew=1).mean("unavailability") > 20) == [False, False, False, True]
+
+
+def edit_kubernetes():
+    """To simulate it, set"""
+    polled, plain = (
+        edited(settings, "reps=20", cell="elected = dl.sweep(").elected.mean("unavailability")[-1]
+        for settings in ('algorithm="polled_lease", ttl=15, renew=2', "ttl=15, renew=2")
+    )
+    assert polled > plain
+
+
+def pasted_code():
+    """The block of Python that the lesson asks the reader to paste."""
+    solution = Path(pasted_code.__code__.co_filename)
+    notebook = solution.parents[2] / solution.parent.name / f"{solution.stem}.ipynb"
+    cells = json.loads(notebook.read_text(encoding="utf-8"))["cells"]
+    (pasted,) = re.findall(r"```python\n(.*?)```", "".join("".join(c["source"]) for c in cells), re.DOTALL)
+    return pasted
+
+
+def edit_cut_off_own_candidate():
+    """Then cut the owner off instead"""
+
+    def two_owners(seconds, pasted):
+        candidate = f'exec(task.key["answer"].replace("+ 8", "+ {seconds}"))\n'
+        turn = edited("reps=2", cell="mine = dl.sweep(", then=candidate + pasted)
+        return 100 * turn.own.mean("violated")
+
+    frozen = two_owners(8, pasted_code())
+    assert frozen[2] == 0 and frozen[4] == 100
+    cut = (
+        pasted_code()
+        .replace('"pause"', '"isolate"')
+        .replace("heal_time=0,", 'heal_time=0, drift=100_000, clock_spread="worst",')
+    )
+    assert not two_owners(8, cut).any()
+    says("two owners in about # % of", two_owners(9, cut)[2:].mean(), to=10)
