@@ -93,3 +93,31 @@ def numbers():
     says("the longest tasks first takes # s on", schedules["work queue, longest first"].mean("makespan_mean"))
     says("60 s expires for only # % of the", 100 * leased.sel(lease=60).mean("expired_fraction"))
     says("these are the longest, so # % of the", 100 * leased.sel(lease=60).mean("wasted_fraction"))
+
+
+def makespans(*changes):
+    return edited(*changes).mine.mean("makespan_mean")
+
+
+def edit_1():
+    usual, crowd, quick = makespans(), makespans("workers=1000"), makespans('dispatch_time="1ms"')
+    assert [usual.argmin(), crowd.argmin(), quick.argmin()] == [2, 2, 4]
+    says("About 3000, with # s", usual.min())
+
+
+def edit_2():
+    longer = makespans("slow_hosts=5") / makespans()
+    says("300 take # times as long", longer[0])
+    assert 1.15 < longer[3] < 1.25
+
+
+def edit_3():
+    mine = edited("crash_rate=1/600, lease=[10, 60, 300]").mine
+    says("the job takes #, # and # s", *mine.sel(pieces=3000).mean("makespan_mean"))
+
+
+def edit_own_tasks():
+    """To schedule tasks of your own"""
+    own = 'dl.axis("pieces", [300, 1000, 3000, 10_000, 30_000], cut)', 'task_list=dl.table({"work": seconds})'
+    times = "def cut(", "seconds = [30, 10, 10, 10]\ndef cut("
+    assert list(makespans(own, times, "workers=[1, 2, 4]").round()) == [60, 30, 30]

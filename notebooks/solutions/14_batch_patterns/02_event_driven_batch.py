@@ -68,3 +68,22 @@ def check_counts_of_full_queues():
 
 def numbers():
     says("steps of 1 ms take # s.", ordered.mean("latency_mean")[0])
+
+
+def edit_1():
+    mine = edited(("input=ordered", "input=each"), then='mine.plot(y="out_of_order")').mine
+    says("the mean is # to # ms", *1000 * mine.mean("latency_mean")[[0, -1]])
+    says("In return, # to # % of", *100 * mine.mean("out_of_order")[[0, -1]])
+
+
+def edit_2():
+    one, four = (
+        edited(*change).mine for change in ([], [("share=20, concurrency=1", "share=20, concurrency=4")])
+    )
+    says("The busy end: # ms instead of #.", *(1000 * mine.mean("latency_mean")[-1] for mine in (four, one)))
+    says("so up to # % leave", 100 * four.mean("out_of_order").max())
+
+
+def edit_3():
+    sharder = ("route=split", "route=shard"), (" share=20,", ""), (" share=80,", ""), ("(30ms)", "(1ms)")
+    says("plus the work: # ms at", 1000 * edited(*sharder).mine.mean("latency_mean")[0])

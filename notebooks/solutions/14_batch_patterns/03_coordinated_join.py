@@ -70,3 +70,38 @@ def numbers():
     says("more. The barrier opens after about # minutes, but", whole.mean("makespan_mean")[4] / 60)
     says("The stage then takes # minutes", pieces.mean("makespan_mean")[4] / 60)
     says("100 parts is done after # minutes on", settled.sel(wait_for=90).mean("makespan_mean") / 60)
+
+
+def edit_1():
+    each = [(f"after={stage}, input=barrier", f"after={stage}, input=each") for stage in ("parse", "convert")]
+    saved = 100 - 100 * edited(*each).mine.mean("makespan_mean") / edited().mine.mean("makespan_mean")
+    says("# % on 100 workers, and # % on five", saved[-1], saved[0])
+
+
+def edit_2():
+    usual, alike, spread = (
+        edited(f"task_time={times!r}", then='mine.plot(y="idle_fraction")').mine.mean("idle_fraction")
+        for times in ("exponential(60s)", "uniform(55s, 65s)", "lognormal(mean=60s, scv=8)")
+    )
+    assert usual[2] < 0.5 < usual[3] and abs(spread[1] - 0.5) < 0.05
+    says("are idle for only # %", 100 * alike[-1])
+
+
+def edit_3():
+    parts = dl.sweep(
+        "queueing.fanout_latency",
+        fanout=100,
+        service="exponential(60s)",
+        correlation=[0, 0.5, 0.9, 1],
+        jobs=500,
+    )
+    parts.plot(y="latency_mean")
+    says("Shorter: #, #, # and # minutes", *parts.mean("latency_mean") / 60)
+
+
+def edit_own_times():
+    """To use your own times"""
+    mine = edited(
+        ("mine = ", "seconds = [10, 20, 90] * 1000\nmine = "), "task_time=dl.empirical(seconds)"
+    ).mine
+    assert abs(mine.mean("makespan_mean")[-1] - 3 * 90) < 1

@@ -103,3 +103,25 @@ def numbers():
     says("the shuffle only # times smaller,", plain.mean("shuffle_bytes") / combined.mean("shuffle_bytes"))
     says("the top page shrinks from # thousand records", plain.mean("top_key_records") / 1000)
     says("thousand records to #, one for", combined.mean("top_key_records"))
+
+
+def makespans(*changes):
+    return edited(*changes).mine.mean("makespan_mean")
+
+
+def edit_1():
+    without, folded = makespans()[-1], makespans("combiner=True")
+    assert folded[0] > without > folded[1]
+    says("Ten: # s against # s", folded[1], without)
+
+
+def edit_2():
+    hashed, balanced = makespans(), makespans('partitioner="balanced"')
+    says("at ten reducers, # s instead of #.", balanced[1], hashed[1])
+    assert (balanced[3:] > 0.9 * hashed[3:]).all()
+
+
+def edit_3():
+    limited = makespans("combiner=True, reducers=1000, combiner_keys=[3, 10, 30, 100, 1000]")
+    assert limited[1] > makespans("reducers=[100, 1000]")[-1] / 2 > limited[2]
+    says("which gives # s", limited[2])

@@ -89,3 +89,49 @@ def numbers():
     says("you see that they add # %", 100 * (cost[5] / cost[0] - 1))
     says("that running everything twice adds # %", 100 * (cost[-1] / cost[0] - 1))
     says("copies gain nothing, and add # % to the", 100 * (change("large tasks", "worker_time") - 1))
+
+
+def edit_1():
+    old, new = (
+        edited(f"speculate_at={done}", then='mine.plot(x="speculate_factor", y="wasted_fraction")').mine.sel(
+            speculate_factor=factor
+        )
+        for done, factor in ((0.75, 1.5), (0.9, 3))
+    )
+    says("takes # s instead of # s;", new.mean("makespan_p50")[0], old.mean("makespan_p50")[0])
+    says("falls from # % to # %", 100 * old.mean("wasted_fraction")[1], 100 * new.mean("wasted_fraction")[1])
+    never = edited("speculate_factor=[1, 1000]").mine.sel(speculate_factor=1000)
+    says("without copies it takes # s", never.mean("makespan_p50")[0])
+
+
+def edit_2():
+    plots = 'for y in "copy_wins", "extra_load": mine.plot(x="speculate_factor", y=y)'
+    knowing, blind = (
+        edited(*change, then=plots).mine.sel(speculate_factor=1.5, inherent_share="if it is bad luck")
+        for change in (['speculate_by="remaining"'], [])
+    )
+    assert abs(knowing.mean("makespan_p50") / blind.mean("makespan_p50") - 1) < 0.05
+    says("with # % copies instead of # %", *(100 * one.mean("extra_load") for one in (knowing, blind)))
+    says("# % of them win instead of # %", *(100 * one.mean("copy_wins") for one in (knowing, blind)))
+
+
+def edit_3():
+    mine = edited("tasks=2000, speculate_factor=[1.5, 10]").mine.sel(inherent_share="if it is bad luck")
+    early, late = mine.mean("makespan_p50")
+    says("# %, where it was half", 100 - 100 * early / late)
+
+
+def edit_own_times():
+    """To use the task times of one of your own stages"""
+    with open("tasks.txt", "w") as file:
+        file.write(("10\n" * 19 + "200\n") * 100)
+    mine = edited('seconds=np.loadtxt("tasks.txt")').mine
+    luck, large = mine.sel(speculate_factor=1.5).mean("makespan_p50")
+    assert luck < 50 and large == 200
+
+
+def edit_worker_time():
+    """if you plot its `worker_time`"""
+    milder = edited(cell="milder = dl.sweep(", then='milder.plot(y="worker_time")').milder
+    none, twenty, everything = milder.mean("worker_time")[[0, 5, -1]]
+    assert none < twenty < everything
