@@ -69,3 +69,38 @@ def numbers():
     says("workers catch up in # minutes", six)
     says("rejects the rest, # % of all", 100 * limited.success_ratio)
     says("against # % without retries", 100 * once.success_ratio)
+
+
+def edit_1():
+    expiring = edited("consumers=3, retention=[10, 25, 60]").mine.sel(retention=25)
+    assert expiring.mean("late") == 0 and expiring.mean("success_ratio") == 1
+    says("but loses # % of them", 100 * expiring.mean("lost_share"))
+    bounded = edited("consumers=3, queue=[100, 500, 1000]").mine.sel(queue=100)
+    assert bounded.mean("late") < 0.02
+    says("With 100 places, # % of", 100 - 100 * bounded.mean("success_ratio"))
+
+
+def edit_2():
+    no_fault = 'faults=dl.faults(dl.fault("crash", node="each", at="1min", lasts="5min")),', ""
+    mine = edited(no_fault, 'consumers=3, delay="1ms", mode=["rpc", "queue"]').mine
+    says("waits # ms instead of # ms", *1000 * mine.mean("response_time_mean")[::-1])
+    call, queued = mine.mean("latency_mean")
+    assert abs(queued / call - 1) < 0.1
+
+
+def edit_3():
+    no_fault = 'faults=dl.faults(dl.fault("crash", node="each", at="1min", lasts="5min")),', ""
+    sale = 'profile="pulse", peak_factor=3, period="10min", burst_share=0.1'
+    three, four, six, _ = edited(no_fault, sale).mine.mean("late")
+    says("Three workers leave # % late", 100 * three)
+    assert four < 0.01 and six == 0
+
+
+def edit_own_traffic():
+    """To use the times of your own traffic"""
+    with open("access.log", "w") as file:
+        for n in range(6000):  # five requests a second
+            time = f"12:{n // 300:02}:{n % 300 / 5:06.3f}"
+            print(f'10.0.0.1 - - [01/Jan/2025:{time} +0000] "GET / HTTP/1.1" 200 512', file=file)
+    late = edited(("arrival_rate=20", '**dl.arrivals("access.log")')).mine.mean("late")
+    assert (abs(late - 0.25) < 0.05).all()

@@ -89,3 +89,35 @@ def check_nothing_is_lost():
 def numbers():
     says("the consumer sends # shipments for the same # orders", shipments[-1], crashing.mean("consumed")[-1])
     says("commits nothing and repeats # shipments", polls.mean("reprocessed")[-1])
+
+
+def edit_1():
+    mine = edited('consumers=2, commit=["after", "auto", "before"]').mine
+    after, automatic, before = mine.mean("reprocessed")
+    assert after == before == 0 and list(mine.mean("records_skipped")) == [0, 0, 1]
+    says("cause about # repeats", automatic)
+
+
+def edit_2():
+    mine = edited('consumers=2, commit=["after", "auto", "before"], session_timeout=[6, 45]').mine
+    says("crashes # times instead of #,", *mine.sel(commit="after").mean("consumer_crashes"))
+    says("it repeats about # orders", mine.sel(commit="auto", session_timeout=6).mean("reprocessed"))
+
+
+def edit_3():
+    healthy = ('group_plan="time=20s, change=poison, target=0",', ""), (" uncaught_errors=True,", "")
+    mine = edited(*healthy, 'dependency_outage="30s", consumers=2, max_deliveries=[1, 5, 40]').mine
+    one, five, forty = mine.mean("good_dead_letters")
+    says("sets about # good orders", one, to=10)
+    says("five about #,", five)
+    assert forty == 0
+
+
+def edit_own_settings():
+    """To try your own Kafka settings"""
+    with open("consumer.properties", "w") as file:
+        file.write("enable.auto.commit=false\nmax.poll.records=100\n")
+    report = dl.whatif_kafka(
+        "consumer.properties", process_time="0.7s", arrival_rate=1, failures=["consumer_crash"]
+    )
+    assert "max.poll.records" in str(report)

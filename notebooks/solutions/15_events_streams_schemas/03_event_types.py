@@ -75,3 +75,27 @@ def check_reads_in_bursts():
 def numbers():
     says("a read takes # ms with one consumer and # ms with ten", waits[0], waits[3])
     says("brings that down to # ms", 1000 * spread.mean("source.latency_mean")[3])
+
+
+def wrong_copies(*changes):
+    """In per cent, after 5000 deposits."""
+    return 100 * edited(*changes).mine.sel(commands=5000).mean("wrong_accounts")
+
+
+def edit_1():
+    versions = 'operation=["upsert", "add_if_newer"]'
+    states, sums = wrong_copies(versions)
+    says("deposits # % of the sums", sums)
+    assert states == 0 and wrong_copies('operation="add_if_newer", reorder=0') == 0
+
+
+def edit_2():
+    *short, long = wrong_copies('operation="add", store="window", dedup_window=[30, 100, 300]')
+    says("# % of the copies are wrong with 30 s, # % with 100 s", *short)
+    assert long == 0
+
+
+def edit_3():
+    quick = wrong_copies('operation="fetch", service="exponential(100ms)"')
+    slow = wrong_copies('operation="fetch", service="exponential(1s)"')
+    says("About # % of the copies end up wrong, and then about # %", quick, slow)

@@ -107,3 +107,32 @@ def numbers():
     says("a million events loads in # ms", 1000 * snapshots.mean("load_latency_mean")[-1])
     says("Without snapshots it takes # seconds", events_only.mean("load_latency_mean")[-1])
     says("the account is overdrawn by #", -unchecked.tables["events"]["amount"].sum())
+
+
+def edit_1():
+    thirty = "attempt <= 3", "attempt <= 30"
+    waits = "return 0 if", "return random.uniform(0, min(0.005 * 2**attempt, 0.5)) if"
+    usual, eager, patient, long = (
+        edited("arrival_rate=[50, 300]", *changes).mine.sel(arrival_rate=300)
+        for changes in ([], [thirty], [thirty, waits], [thirty, waits, "commands=10_000"])
+    )
+    says("successes from # % to # %", *(100 * one.mean("success_ratio") for one in (usual, eager)))
+    assert patient.mean("success_ratio") == 1
+    says("the p99 is about # s. That", patient.mean("latency_p99"))
+    says("commands, # % fail", 100 - 100 * long.mean("success_ratio"))
+
+
+def edit_2():
+    even, *skewed = 100 * edited("arrival_rate=1000, aggregates=1000, zipf=[0, 0.8, 1.2]").mine.mean(
+        "conflict_fraction"
+    )
+    assert even < 0.5
+    says("of the appends to # % and # %", *skewed)
+
+
+def edit_3():
+    plots = 'for y in "load_latency_p99", "written_bytes": mine.plot(y=y)'
+    mine = edited("arrival_rate=50, snapshot_every=[1, 10, 100, 1000]", then=plots).mine
+    says("event writes # bytes for", mine.mean("written_bytes")[0], to=10)
+    says("it is about # bytes, and", mine.mean("written_bytes")[2], to=10)
+    says("the p99 is # ms instead of # ms", *1000 * mine.mean("load_latency_p99")[[2, 0]])

@@ -88,3 +88,24 @@ def numbers():
     says("only above about # accounts", waiting.mean(MEAN)[2] / folded.mean(MEAN)[0], to=10)
     says("After 300 ms, # % of", 100 * in_order.mean("read_your_writes")[3])
     says("Then only # % miss", 100 * apart.mean("read_your_writes")[3])
+
+
+def edit_1():
+    assert (abs(edited('projection_lag="100ms"').mine.mean("read_latency_mean") - 0.1) < 0.003).all()
+    tail = 'projection_lag="lognormal(mean=100ms, scv=10)"'
+    says("the wait is about # s at 100", edited(tail).mine.mean("read_latency_mean")[2])
+    assert abs(edited(tail, 'projection_order="aggregate"').mine.mean("read_latency_mean")[2] - 0.1) < 0.015
+
+
+def edit_2():
+    _, *missing, none = 100 * edited("arrival_rate=100, wait_limit=[0.2, 0.4, 0.6, 1]").mine.mean(
+        "read_your_writes"
+    )
+    says("With 0.4 s, # % miss their payment, with 0.6 s about # %", *missing)
+    assert none == 0
+
+
+def edit_3():
+    sound, faulty = (edited("aggregates=100", *change).mine for change in ([], ["skip_probability=0.01"]))
+    assert (abs(faulty.mean("lag_mean") / sound.mean("lag_mean") - 1) < 0.05).all()
+    assert (abs(faulty.mean("divergent_fraction") - 0.25) < 0.05).all()

@@ -78,3 +78,24 @@ def numbers():
     says("(# in these runs)", guess.measured)
     says("the largest table takes about # hours, because", took["initial"][-1] / 60)
     says("crash. The incremental one takes # hours.", took["incremental"][-1] / 60)
+
+
+def edit_1():
+    mine = edited("keys=[100, 1000]").mine.sel(offset_interval=60)
+    few, many = mine.mean("regressions")
+    assert 70 < few <= 100 < many
+    assert not edited('sink="versioned"').mine.mean("regressions").any()
+
+
+def edit_2():
+    short, long = (
+        edited(retention, then='mine.plot(y="divergent_keys")').mine.mean("divergent_keys")
+        for retention in ('log_retention="30s"', 'log_retention="90s"')
+    )
+    assert list(short > 0) == [False, True, True, True] and not long.any()
+
+
+def edit_3():
+    mine = edited("delete_fraction=0.2, tombstones=[True, False]").mine
+    assert not mine.sel(tombstones=True).mean("divergent_keys").any()
+    says("About # of 100: those", mine.sel(tombstones=False).mean("divergent_keys").mean(), to=5)

@@ -1,5 +1,8 @@
 """The conclusions of L15.07. The tests run them with the notebook's variables."""
 
+import json
+from pathlib import Path
+
 from distlab.lesson.graders import order_schema
 
 SCHEMAS = "messaging.schema_evolution"
@@ -87,3 +90,31 @@ def check_transitive_mode():
 
 def numbers():
     says("Starting together costs # failed reads.", removal.sel(minutes=0).mean("undecodable"))
+
+
+def edit_1():
+    assert list(edited('consumer_delay="1h"').mine.mean("undecodable") > 0) == [True] * 4 + [False] * 2
+
+
+def edit_2():
+    plot = 'x="upgrade_lead", y="undecodable", xlabel="Head start (min)", logy=False', 'y="undecodable"'
+    mine = edited('upgrade_lead=0, rollout=["1min", "10min", "1h"]', plot).mine
+    says("# failed reads for an hour, and # for a minute", *mine.mean("undecodable")[[-1, 0]])
+
+
+def edit_3():
+    rename = 'schema_change="rename_with_default"', ('y="undecodable"', 'y="wrong_values"')
+    for first in "producers_first", "consumers_first":
+        wrong = edited(*rename, f"upgrade_order={first!r}").mine.mean("wrong_values")
+        assert wrong.argmin() == 0
+        says("least bad, with about #.", wrong[0], to=100)
+
+
+def edit_own_schemas():
+    """For your own schemas, give it their folder"""
+    schemas = edited(cell="CURRENCY = ")
+    Path("schemas").mkdir()
+    for name in "v1", "v2":
+        Path(f"schemas/order_{name}.avsc").write_text(json.dumps(getattr(schemas, name)))
+    output = edited(("[v1, v2]", '"schemas/"'), cell="dl.check_schemas(").output
+    assert "order_v2.avsc  full_transitive" in output

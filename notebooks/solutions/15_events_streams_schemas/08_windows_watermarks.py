@@ -62,3 +62,32 @@ def numbers():
     says("a bound of 5 s, # % of", 100 * story.mean("behind_fraction"))
     says("Monitoring shows that # %", 100 * story.mean("behind_fraction"))
     says("behind the watermark, but only # % are", 100 * story.mean("dropped_fraction"))
+
+
+def edit_1():
+    mine = edited(then='mine.plot(y="wrong_fraction")').mine.sel(watermark_lag=5)
+    says(
+        "# % of the calls are missing, but # % of the counts",
+        100 * mine.mean("dropped_fraction"),
+        100 * mine.mean("wrong_fraction"),
+    )
+
+
+def edit_2():
+    assert list(edited().mine.mean("dropped_fraction") < 0.001) == [False] * 3 + [True] * 3
+    assert 0.0015 < edited('delay="lognormal(mean=2s, scv=10)"').mine.mean("dropped_fraction")[-1] < 0.0025
+
+
+def edit_3():
+    behind = 'partitions=4, partition_delay="20s", watermark_rule=["slowest_partition", "newest_event"]'
+    mine = edited(behind).mine.sel(watermark_lag=5)
+    lost, wait = 100 * mine.mean("dropped_fraction"), mine.mean("latency_mean")
+    says("partition loses # % and answers after # s", lost[0], wait[0])
+    says("event answers after # s and loses # %", wait[1], lost[1])
+
+
+def edit_4():
+    with open("events.csv", "w") as file:
+        file.write("delay_ms\n" + ("0\n" + "300\n" * 8 + "8000\n") * 300)
+    mine = edited('delay=dl.empirical.from_csv("events.csv", "delay_ms", unit="ms")').mine
+    assert list(mine.mean("dropped_fraction") < 0.001) == [False] * 3 + [True] * 3

@@ -101,3 +101,24 @@ def numbers():
     says("the dashboard sees only # % of", 100 * steps["seen"][-1] / steps["actual"][-1])
     says("of 2 s loses only # % of", 100 * prompt.mean("wrong_fraction")[0])
     says("a minute, the join loses # %.", 100 * slow.mean("wrong_fraction")[0])
+
+
+def edit_1():
+    usual, skewed = (
+        100 * edited(*change).mine.mean("join_completeness")
+        for change in ([], ['step_gap="lognormal(mean=5min, scv=10)"'])
+    )
+    says("More: # % instead of # %", skewed[0], usual[0])
+    assert skewed[-2] < 98.5 < skewed[-1]
+
+
+def edit_2():
+    found = 100 * edited("state_limit=2000").mine.mean("join_completeness")
+    assert found[1] + 5 < found[2] > found.max() - 2
+    says("never finds more than # %", found.max())
+
+
+def edit_3():
+    mine = edited("partitions=[2, 4, 8], repartition=False").mine
+    for partitions in 2, 4, 8:
+        assert abs(partitions * mine.sel(partitions=partitions).mean("join_completeness").max() - 1) < 0.07

@@ -72,3 +72,22 @@ def check_stored_jobs_finish():
 
 def numbers():
     says("In memory, # % of", guess.measured)
+
+
+def edit_1():
+    shared = edited("workers=8", then='mine.plot(y="success_ratio")').mine.mean("success_ratio")
+    says("1 minute, # % of the jobs complete", 100 * shared[0])
+    runs = edited('workers=[8, 10, 12], timeout="5min", reps=40').mine.array["success_ratio"]
+    eight, ten, twelve = (runs < 1).mean(axis=1)
+    assert 0.25 < eight < 0.55 and ten < 0.1 and twelve == 0
+
+
+def edit_2():
+    torn = edited("idempotent=False", then='mine.plot(y="torn")').mine.mean("torn")
+    says("About # of 400 remain", torn[-1], to=5)
+
+
+def edit_3():
+    mine = edited('step_time="exponential(2min)"', then='mine.plot(y="false_alarms")').mine
+    *_, ten, twenty = mine.mean("false_alarms")
+    assert twenty < 1 < ten < 10

@@ -89,3 +89,33 @@ def check_no_early_deletion():
 def numbers():
     says("30 hours, the consumer misses # hours of", hours(latest.mean("reset_skipped")[6]))
     says("disk. With earliest it misses # hours.", hours(earliest.mean("reset_skipped")[6]))
+
+
+def edit_1():
+    mine = edited('change_at=["1h", "10h"]').mine
+    early, late = (list(mine.sel(change_at=at).mean("reset_skipped") == 0) for at in (3600, 36_000))
+    assert early == [True] * 5 + [False] * 3 and late == [True] * 3 + [False] * 5
+
+
+def edit_2():
+    busy = 'retention_bytes=600_000, arrival_rate="60/h", consumer_restart=["9h", "10h", "11h", "13h"]'
+    assert list(edited(busy).mine.mean("reset_skipped") == 0) == [True, True, True, False]
+    late = edited(busy, 'change_at="11.9h"').mine.mean("reset_skipped")
+    assert late[0] == 0 < late[2]
+
+
+def edit_3():
+    stopping = edited('offset_reset=["latest", "earliest", "none"]', warns=["event"]).mine.sel(
+        offset_reset="none"
+    )
+    assert not stopping.mean("reset_skipped").any()
+    says("and about # orders are never read", stopping.mean("unconsumed")[-1], to=100)
+
+
+def edit_own_configuration():
+    """To try your own configuration"""
+    for name, line in {"server": "log.retention.hours=24", "consumer": "auto.offset.reset=latest"}.items():
+        with open(f"{name}.properties", "w") as file:
+            print(line, file=file)
+    report = dl.whatif_kafka("server.properties", "consumer.properties", failures={"consumer_outage": "30h"})
+    assert "log.retention.hours" in str(report), str(report)

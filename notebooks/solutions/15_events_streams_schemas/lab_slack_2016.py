@@ -101,3 +101,16 @@ def check_threshold():
     growth = lab.rate - db["workers"] / (6 * db["service"])
     free = lab.system["workers.shed.memory"] - db["workers"]  # running jobs keep their places
     assert abs(lab._tipping_point * growth / free - 1) < 0.05
+
+
+def edit_more_lengths():
+    """Extend this sweep"""
+    tried = edited(("[5, 60]", "[5, 10, 50, 60]"), cell="tried = dl.sweep(").tried
+    assert list(tried.mean("workers.locked")) == [0, 0, 1, 1]
+
+
+def edit_try_a_design():
+    """Your design is run in five trials"""
+    changes = "lab.design({})", 'lab.design({"workers.workers": 12})'
+    turn = edited(changes, cell="trouble = lab.contention(")
+    assert turn.design.system["topology"]["workers"]["workers"] == 12 and "Locked: True" in turn.output
