@@ -70,3 +70,46 @@ def numbers():
     says("With exact clocks, # % of", exact)
     says("by up to 50 ms, # % are:", skewed)
     says("committed data, and still lets # of the", len(allowed["read committed"]))
+
+
+def edit_1():
+    mine = edited("failover_timeout=[0.5, 1, 2, 4, 7]").mine
+    assert (
+        list(mine.mean("stale_fraction").argsort()) == [4, 3, 2, 1, 0]
+        and mine.mean("stale_fraction")[-1] == 0
+    )
+    says("but # % of the operations fail", 100 - 100 * mine.mean("success_ratio")[-1])
+
+
+def edit_2():
+    fenced = edited('fencing="lease"').mine
+    assert not fenced.mean("stale_fraction").any()
+    says(
+        "at most about # % more",
+        100 * (edited().mine.mean("success_ratio") - fenced.mean("success_ratio")).max(),
+    )
+
+
+def edit_3():
+    long, short = (
+        edited('fencing="off", ack="async"', *change, then='mine.plot(y="lost")').mine.mean("lost")
+        for change in ([], ['lasts="3s"'])
+    )
+    assert long.max() < 1.05 * long.min()
+    says("loses about # writes after a cut of 6 s", long.mean(), to=5)
+    says("and # after one of 3 s", short[0])
+
+
+def edit_own_history():
+    """replace the history in this cell, or give the path of a recorded one"""
+    skew = edited('history="r1(x=0) r2(y=0) w1(y=1) w2(x=2) c1 c2"', cell="dl.check_isolation(").output
+    with open("history.jsonl", "w") as file:
+        for process, steps in enumerate(
+            ['["r", "x", null], ["w", "y", 1]', '["r", "y", null], ["w", "x", 2]']
+        ):
+            for kind in "invoke", "ok":
+                print(
+                    f'{{"process": {process}, "type": "{kind}", "f": "txn", "value": [{steps}]}}', file=file
+                )
+    recorded = edited('history="history.jsonl"', cell="dl.check_isolation(").output
+    assert "G2-item" in skew and "G2-item" in recorded

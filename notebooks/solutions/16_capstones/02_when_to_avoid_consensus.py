@@ -1,5 +1,9 @@
 """The conclusions of L16.02. The tests run them with the notebook's variables."""
 
+import json
+import re
+from pathlib import Path
+
 CRDT = "replication.crdt_replica"
 near, far = 1000 * raft.sel(delay=0.05).mean("latency_mean")
 plain_apart, escrow_apart = apart.sel(type="plain counter"), apart.sel(type="escrow")
@@ -79,3 +83,40 @@ def numbers():
     says("in the leader's region and # ms in", far)
     says("regions together then sell at most # tickets a", 1000 / near)
     says("The plain counter oversells by # tickets", plain_apart.mean("oversold"))
+
+
+def edit_1():
+    usual, large, fast = (
+        edited(*change).mine.mean("oversold")[:-1]
+        for change in ([], ["stock=1800, ops=3600"], ["write_rate=60"])
+    )
+    assert abs(large.sum() / usual.sum() - 1) < 0.3 and 1.6 < fast.sum() / usual.sum() < 2.6
+
+
+def edit_2():
+    escrow = 'type="bounded_counter", faults=dl.faults(dl.fault("crash", node=0, at=4))'
+    for stranded in edited(escrow).mine.mean("stranded"):
+        says("rescue none of the #.", stranded)
+    says("Nine regions strand only #.", edited(escrow, "nodes=9, write_rate=10").mine.mean("stranded")[0])
+
+
+def edit_3():
+    back, late = (
+        edited(
+            f'type="bounded_counter", faults=dl.faults(dl.fault("crash", node=0, at=4, lasts={away}))'
+        ).mine.mean("stranded")
+        for away in (12, 14)
+    )
+    assert back[0] == 0 < late[0] and back[-1] > 0
+
+
+def edit_own_region():
+    """Once your `Region` works, give it customers and watch it."""
+    solution = Path(edit_own_region.__code__.co_filename)
+    notebook = solution.parents[2] / solution.parent.name / f"{solution.stem}.ipynb"
+    cells = json.loads(notebook.read_text(encoding="utf-8"))["cells"]
+    (pasted,) = re.findall(r"```python\n(.*?)```", "".join("".join(c["source"]) for c in cells), re.DOTALL)
+    output = edited(cell="mine = dl.sweep(", then='exec(task.key["answer"])\n' + pasted).output
+    sold = {loss: json.loads(runs) for loss, runs in re.findall(r"^([\d.]+) (\[.*\])$", output, re.MULTILINE)}
+    assert sold["0.4"] == [15] * 5
+    says("and about # with 80 %", sum(sold["0.8"]) / 5)

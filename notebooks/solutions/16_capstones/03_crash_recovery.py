@@ -88,3 +88,31 @@ def numbers():
     )
     says("of the fsyncs return early, # % of", three)
     says("Five servers make it rarer (# %), but", five)
+
+
+def least_waste(*changes):
+    """The best interval in minutes, and its waste in per cent."""
+    minutes = [2, 4, 5, 7, 10, 15, 30]
+    waste = 100 * edited(f"checkpoint_interval={[60 * one for one in minutes]}", *changes).mine.mean(
+        "wasted_fraction"
+    )
+    return minutes[waste.argmin()], waste.min()
+
+
+def edit_1():
+    mine = edited().mine
+    assert list(mine.mean("recovery_time")[1:3] < 120) == [True, False]
+    waste = 100 * mine.mean("wasted_fraction")
+    says("It wastes # % of the time, against # % at best", waste[1], waste.min())
+
+
+def edit_2():
+    interval, waste = least_waste('crash_mttf="30min", checkpoint_cost="1min"')
+    assert interval == 7 and 23 < waste < 27
+
+
+def edit_3():
+    faster = least_waste('crash_mttf="30min", checkpoint_cost="15s"')
+    rarer = least_waste('crash_mttf="2h", checkpoint_cost="1min"')
+    assert (faster[0], rarer[0]) == (4, 15)
+    says("the waste, to # % and # %", faster[1], rarer[1])

@@ -161,3 +161,31 @@ def numbers():
     says("The budget is # dollars", payment_design.BUDGET)
     says("At least # % of the payments", payment_design.CONFIRMED_MIN)
     says("booked within # s of", payment_design.WAIT_MAX)
+
+
+def edit_1():
+    assert list(edited().mine.mean("effects_duplicated")[2:4] > 0) == [True, False]
+    slower = edited(('election_timeout": 0.5', 'election_timeout": 1.5')).mine
+    says("it causes # extra bookings", slower.mean("effects_duplicated")[3])
+
+
+def edit_2():
+    lossy = 'faults=dl.faults(dl.fault("degrade", node="ledger", at="1s", lasts="6s", amount=0.2))'
+    extra = edited(lossy).mine.mean("effects_duplicated")
+    says("No: # to # extra bookings", extra.min(), extra.max())
+
+
+def edit_3():
+    lossy = 'faults=dl.faults(dl.fault("degrade", node="ledger", at="1s", lasts="6s", amount=0.2))'
+    mine = edited(lossy, ('": "none"', '": "table"'), then='mine.plot(y="db.publish_latency_max")').mine
+    waits = mine.mean("db.publish_latency_max")
+    assert waits.argmin() == 0 and not mine.mean("effects_duplicated").any()
+    says("wait is # s with a timeout of 0.1 s, against # s with", waits[0], waits[3])
+
+
+def edit_replay_and_save():
+    """plays the worst run of a fault"""
+    calls = 'view = gate.replay("log follower down").show(); gate.save("review.html")'
+    assert edited(cell="gate = dl.readiness_gate(", then=calls).view is not None
+    with open("review.html", encoding="utf-8") as file:
+        assert "log follower down" in file.read()
