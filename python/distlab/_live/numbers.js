@@ -1,9 +1,14 @@
-/* Formats numbers for display, and chooses round values for axes and sliders. */
+/* Reads typed numbers, formats numbers for display, and chooses round values for axes and sliders. */
 
 const ROUND = [
   10, 11, 12, 13, 15, 16, 18, 20, 22, 24, 27, 30, 33, 36, 39, 43, 47, 51, 56, 62, 68, 75, 82, 91,
 ];
 const STEPS_OF_A_SLIDER = 100;
+const PLAIN_NUMBER = /^[+-]?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i;
+/** Thousands that are set apart beyond doubt: by spaces, by several commas, or by a comma before a point. */
+const GROUPED_NUMBER = /^[+-]?[1-9]\d{0,2}((\s\d{3})+(\.\d*)?|(,\d{3}){2,}(\.\d*)?|,\d{3}\.\d*)$/;
+/** A comma that cannot separate thousands, as in _inputs/file_table.py. */
+const DECIMAL_COMMA = /^[+-]?(0,\d+|\d+,(\d\d?|\d{4,}))$/;
 
 /** @typedef {{low: number, high: number, log?: boolean, whole?: boolean}} NumberRange */
 
@@ -25,13 +30,52 @@ export const rounded = (value, digits = 12) => Number(value.toPrecision(digits))
 export const toBox = (value, factor) => String(factor === 1 ? value : rounded(value * factor, 15));
 
 /**
- * Convert the text of an input box to SI units, removing only the rounding error of the conversion.
- * @param {string} text
+ * Return a typed number as the core and Python spell it, or undefined if the text is not clearly one number.
+ * "1,5" is 1.5, and "1 500" and "1,500.0" are 1500. "1,500" could be either, so it is not read.
+ * @param {string} typed
+ */
+export function plainNumber(typed) {
+  let text = typed.trim().replace(/^\u2212/, "-");
+  if (GROUPED_NUMBER.test(text)) text = text.replace(/[\s,]/g, "");
+  if (DECIMAL_COMMA.test(text)) text = text.replace(",", ".");
+  return PLAIN_NUMBER.test(text) && Number.isFinite(Number(text)) ? text : undefined;
+}
+
+/**
+ * Return the number in the text of an input box. Throws an error that names the box and the cause.
+ * @param {string} typed
+ * @param {string} label the name of the box, such as "Runs"
+ */
+export function readNumber(typed, label) {
+  const plain = plainNumber(typed);
+  if (plain !== undefined) return Number(plain);
+  const text = typed.trim();
+  if (/^[+-]?\d+,\d{3}$/.test(text)) {
+    const [large, small] = ["", "."].map((mark) => Number(text.replace(",", mark)));
+    throw new Error(`${label}: “${text}” could mean ${large} or ${small}. Write it without a comma.`);
+  }
+  throw new Error(`${label}: expected a number, got ${text ? `“${text}”` : "nothing"}.`);
+}
+
+/**
+ * Like `readNumber`, for a whole number of at least `minimum`.
+ * @type {(typed: string, label: string, minimum: number) => number}
+ */
+export function readWhole(typed, label, minimum) {
+  const number = readNumber(typed, label);
+  if (Number.isSafeInteger(number) && number >= minimum) return number;
+  const wanted = number > Number.MAX_SAFE_INTEGER ? "a smaller number" : `a whole number from ${minimum}`;
+  throw new Error(`${label}: expected ${wanted}, got “${typed.trim()}”.`);
+}
+
+/**
+ * Convert a number in display units to SI units, removing only the rounding error of the conversion.
+ * @param {string | number} number what `readNumber` or `plainNumber` returns
  * @param {number} factor display units per SI unit
  * @returns {number}
  */
-export function fromBox(text, factor) {
-  const value = Number(text);
+export function fromBox(number, factor) {
+  const value = Number(number);
   return factor === 1 || rounded(value, 15) !== value ? value / factor : rounded(value / factor, 15);
 }
 

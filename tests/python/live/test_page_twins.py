@@ -15,6 +15,7 @@ import distlab as dl
 from distlab import _core
 from distlab._base import words
 from distlab._histories import cycle, reading, timeline
+from distlab._inputs import file_table
 from distlab._live import catalogue, listing, parts
 
 pytestmark = pytest.mark.skipif(shutil.which("node") is None, reason="node is not installed")
@@ -205,3 +206,22 @@ def test_the_core_gets_a_pasted_history_without_the_same_comments():
     wanted = list(map(reading._without_comments, texts))
     assert on_page(["damaged", "check"], sent, texts) == wanted
     assert f"\n{call}\n" in wanted
+
+
+@pytest.mark.tier(1)
+def test_a_typed_number_is_read_as_in_a_spreadsheet_or_refused():
+    read = {"5": 5, " +.5 ": 0.5, "5.": 5, "1e3": 1000, "1.000": 1, "1,5": 1.5, "0,125": 0.125, "-2,50": -2.5}
+    rate = dl.queueing.station.field("arrival_rate")
+    assert {text: float(file_table._normalise_cell(rate, text)) for text in read} == read
+    read |= {"\u22123": -3, "1 500": 1500, "12\u202f340.5": 12340.5, "1,000,000": 1e6, "1,500.5": 1500.5}
+    unclear = {"1,000": "1000 or 1.", "1,500": "1500 or 1.5.", "1234,567": "1234567 or 1234.567."}
+    wrong = ["", " ", "1 5", "0x10", "1_000", "1,2,3", "1.000,5", "5 ms", "Infinity", "1e999", "-", "1,"]
+    attempt = "(text) => { try { return readNumber(text, 'Box'); } catch ({ message }) { return message; } }"
+    texts = [*read, *unclear, *wrong]
+    found = dict(zip(texts, on_page(["numbers"], attempt, texts), strict=True))
+    assert {text: found[text] for text in read} == read
+    assert all(f"could mean {words}" in found[text] for text, words in unclear.items())
+    assert all(found[text].startswith("Box: expected a number, got") for text in wrong)
+    whole = attempt.replace("readNumber(text, 'Box')", "readWhole(text, 'Runs', 1)")
+    first, *refused = on_page(["numbers"], whole, ["1 000", "0", "-1", "2.5", "1e30", "1,000", ""])
+    assert first == 1000 and all(message.startswith("Runs: ") for message in refused)
