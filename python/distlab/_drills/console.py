@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import importlib.util
-import json
 from collections.abc import Callable
 from functools import partial
 from typing import TYPE_CHECKING
@@ -21,6 +20,7 @@ if TYPE_CHECKING:
 
     from distlab._drills.drill import Drill
     from distlab._drills.playbook_values import Action
+    from distlab._stage.widget import Guard
 
 WAITS = (1, 3, 6)  # lengths of the wait buttons, in sampling intervals
 ROW = {"flex_flow": "row wrap"}  # rows wrap on narrow screens
@@ -102,6 +102,14 @@ class Typed:
         return "\n".join(filter(None, parts))
 
 
+def _make_guard() -> Guard | None:
+    if importlib.util.find_spec("anywidget") is None:
+        return None
+    from distlab._stage.widget import Guard
+
+    return Guard()
+
+
 class Console:
     """The widgets of a drill. They update after every move, whether it came from a button or from code."""
 
@@ -111,9 +119,9 @@ class Console:
         self.head, self.screen, self.status = tools.HTML(), tools.HTML(), tools.HTML()
         self.buttons: dict[str, Button] = {}
         self.targets: dict[str, Dropdown] = {}
-        self.controls = tools.VBox(
-            [self.status, self._waits(), *map(self._action, drill.actions.values()), *self._diagnosis()]
-        )
+        self.guard = _make_guard()
+        rows = [self.status, self._waits(), *map(self._action, drill.actions.values()), *self._diagnosis()]
+        self.controls = tools.VBox([*rows, self.guard] if self.guard else rows)
         self.stage = tools.VBox().add_class("drill-stage")
         self.more = self._make_more_charts_checkbox()
         self.box = tools.VBox(
@@ -126,9 +134,11 @@ class Console:
     def _button(self, name: str, label: str, press: Callable[[], object], width: str, **look: str) -> Button:
         def pressed(_button: object) -> None:
             try:
+                if self.guard:
+                    self.guard.check()
                 press()
-            except ValueError as error:  # such as a second click that arrives after the last move
-                self._tell(str(error))
+            except ValueError as error:
+                self._tell(str(error).removesuffix("."))
 
         layout = {"width": width, "flex": "0 0 auto"}
         self.buttons[name] = self.tools.Button(description=label, layout=layout, **look)
@@ -227,7 +237,7 @@ class Console:
 
         scene = self.drill.show()
         if self.stage.children:
-            self.stage.children[1].payload = json.dumps(staging.payload(scene))
+            self.stage.children[1].show(staging.payload(scene), scene._answer)
         else:
             self.stage.children = (self.tools.HTML(NO_STAGE), Player(staging.payload(scene), scene._answer))
 
@@ -250,3 +260,5 @@ class Console:
             self._shown = drill.diagnosis
             self.cause.value = drill.diagnosis[0]
             self.place.value = drill.diagnosis[1]
+        if self.guard:
+            self.guard.advance()

@@ -1,5 +1,6 @@
 /* Mounts a player in an element of a page or a notebook, and follows that page's light or dark theme. */
 
+import { shieldKeys } from "./input.js";
 import { Player } from "./player.js";
 import { unpackRecording } from "./recording.js";
 import { Session } from "./session.js";
@@ -50,8 +51,7 @@ export function themedRoot(host, css, name, before = "") {
   const shadow = host.shadowRoot ?? host.attachShadow({ mode: "open" });
   shadow.innerHTML = `<style>${css}</style>
     <div class="theme${before ? " page" : ""}">${before}<div class="${name}"></div></div>`;
-  // Stop JupyterLab's keyboard shortcuts from taking the player's keys.
-  host.dataset.lmSuppressShortcuts = "true";
+  shieldKeys(host);
   const theme = /** @type {HTMLElement} */ (shadow.lastElementChild);
   followTheme(theme);
   return /** @type {HTMLElement} */ (theme.lastElementChild);

@@ -1,6 +1,7 @@
 /* The player as an anywidget, with simulations done by the kernel. The Python side is widget.py. */
 
-import { askKernel, reconnectIfLate } from "./kernel.js";
+import { sendAction } from "./input.js";
+import { reconnectIfLate } from "./kernel.js";
 import { mount } from "./mount.js";
 import { kernelSimulator } from "./simulator.js";
 
@@ -17,7 +18,7 @@ export const widgetOf = (css) => ({
   async render({ model, el }) {
     const host = el.appendChild(Object.assign(document.createElement("div"), { className: "distlab-scene" }));
     const how = { patience: KERNEL_TIMEOUT_MS, source: "cell" };
-    const simulate = kernelSimulator((request) => askKernel(model, request, how));
+    const simulate = kernelSimulator((request) => sendAction(model, request, how));
     const open = () => mount(host, JSON.parse(model.get("payload")), css, { simulate });
     let player = open();
     const reopen = () => {
