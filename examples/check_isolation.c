@@ -28,7 +28,7 @@ static int write_skew(dlab_history *history, dlab_error *err)
     return code == DLAB_OK ? dlab_history_complete(history, err) : code;
 }
 
-static int read_file(dlab_history *history, const char *path, dlab_error *err)
+static int read_file(dlab_history *history, const char *path, dlab_buffer *lines, dlab_error *err)
 {
     FILE *file = fopen(path, "rb");
     if (file == NULL) return dlab_fail(err, DLAB_EINVAL, "cannot open %s", path);
@@ -45,7 +45,8 @@ static int read_file(dlab_history *history, const char *path, dlab_error *err)
         const dlab_history_source source = { .text = bytes,
                                              .length = text.count,
                                              .notation = dlab_history_notation(bytes, text.count),
-                                             .order = DLAB_TEXT_ORDER_AUTO };
+                                             .order = DLAB_TEXT_ORDER_AUTO,
+                                             .lines = lines };
         dlab_history_found found;
         code = dlab_history_load(history, &source, &nemesis, &found, err);
     }
@@ -54,7 +55,15 @@ static int read_file(dlab_history *history, const char *path, dlab_error *err)
     return code;
 }
 
-static int report(const dlab_history *history, const dlab_isolation_result *found)
+/* Say where the file has a transaction: at its reply, or at its call if it has none. */
+static void print_line(const dlab_buffer *lines, uint32_t transaction)
+{
+    if (transaction >= lines->count) return;
+    const dlab_operation_lines *at = (const dlab_operation_lines *)(const void *)lines->rows + transaction;
+    printf("T%u: line %lld\n", (unsigned)transaction, (long long)(at->reply != 0 ? at->reply : at->call));
+}
+
+static int report(const dlab_history *history, const dlab_buffer *lines, const dlab_isolation_result *found)
 {
 #define X(code, name, axiom) name,
     static const char *const levels[] = { DLAB_ISOLATION_LEVELS(X) };
@@ -66,6 +75,12 @@ static int report(const dlab_history *history, const dlab_isolation_result *foun
     char why[2000];
     (void)dlab_isolation_explain(history, &serializable->witness, why, sizeof why);
     printf("not serializable: %s\n", why);
+    const dlab_isolation_witness *witness = &serializable->witness;
+    for (uint32_t k = 0; k < witness->count; k++) print_line(lines, witness->edges[k].from);
+    if (witness->count == 0) {
+        print_line(lines, witness->transaction);
+        if (witness->other != witness->transaction) print_line(lines, witness->other);
+    }
     return 1;
 }
 
@@ -75,15 +90,17 @@ int main(int argc, char **argv)
     dlab_error err = { 0 };
     dlab_history history;
     dlab_isolation_result found;
+    dlab_buffer lines = { .row_size = sizeof(dlab_operation_lines) };
     const dlab_isolation_options options = { .levels = DLAB_ALL_ISOLATION_LEVELS };
     int status = 2;
     if (dlab_history_open(&history, &memory, &err) == DLAB_OK) {
-        const int code = argc > 1 ? read_file(&history, argv[1], &err) : write_skew(&history, &err);
+        const int code = argc > 1 ? read_file(&history, argv[1], &lines, &err) : write_skew(&history, &err);
         if (code == DLAB_OK &&
             dlab_check_transactions(&history, &options, &memory, &found, &err) == DLAB_OK) {
-            status = report(&history, &found);
+            status = report(&history, &lines, &found);
             dlab_isolation_result_free(&found);
         }
+        dlab_buffer_free(&lines, &memory);
         dlab_history_close(&history);
     }
     if (status == 2) (void)fprintf(stderr, "%s\n", err.text);

@@ -45,6 +45,8 @@ typedef struct call {
     dlab_buffer out;
     const char *initial;
     dlab_history_found found;
+    dlab_buffer lines; /* dlab_operation_lines */
+    bool has_spec;     /* the question was chosen; otherwise it is recognised */
     bool transactions; /* asked for an isolation level, and not for a specification */
     int32_t level;
 } call;
@@ -61,6 +63,7 @@ static void read_options(call *c, char **at)
 {
     for (char *line; **at != '\0' && *(line = page_line(at)) != '\0' && c->err.code == DLAB_OK;) {
         const char *what = page_word(&line);
+        c->has_spec |= strcmp(what, "spec") == 0;
 #define CHOICE(words) choice(c, what, line, words, COUNT(words))
         if (strcmp(what, "spec") == 0 && strcmp(line, "transactions") == 0) c->transactions = true;
         else if (strcmp(what, "level") == 0) c->level = CHOICE(levels);
@@ -121,6 +124,11 @@ static void put_value(call *c, const char *name, dlab_value value)
     put_text(c, name, text, strnlen(text, length < 0 ? 0 : sizeof text));
 }
 
+static const dlab_operation_lines *lines_of(const call *c, size_t index)
+{
+    return DLAB_ROWS_OF(const dlab_operation_lines, c->lines) + index;
+}
+
 static void put_operation(call *c, uint32_t index, bool first)
 {
     const dlab_operation *op = dlab_history_at(&c->history, index);
@@ -135,6 +143,8 @@ static void put_operation(call *c, uint32_t index, bool first)
         (long long)op->process, (long long)op->call, (unsigned)op->called);
     if (op->outcome != DLAB_HISTORY_INFO && op->returned != DLAB_NO_EVENT)
         put(c, "\"ret\":%lld,\"returned\":%u,", (long long)op->ret, (unsigned)op->returned);
+    put(c, "\"lines\":[%lld,%lld],", (long long)lines_of(c, index)->call,
+        (long long)lines_of(c, index)->reply);
     put(c, "\"index\":%u}", (unsigned)index);
 }
 
@@ -191,10 +201,14 @@ static void write_answer(call *c)
     const dlab_check_result *r = &c->result;
     uint32_t shown[SHOWN + 1];
     const size_t count = choose(c, shown), all = dlab_history_count(&c->history);
-    size_t unknown = 0;
-    for (size_t i = 0; i < all; i++) unknown += dlab_history_at(&c->history, i)->outcome == DLAB_HISTORY_INFO;
+    size_t outcomes[COUNT(types)] = { 0 };
+    for (size_t i = 0; i < all; i++) outcomes[dlab_history_at(&c->history, i)->outcome]++;
+    const bool failures_tell = c->options.fail_semantics == DLAB_FAIL_MISMATCH;
     put(c, "{\"verdict\":\"%s\",\"states\":%llu,\"objects\":%u,\"operations\":%zu,\"unknown\":%zu,",
-        verdicts[r->verdict], (unsigned long long)r->states, (unsigned)r->objects, all, unknown);
+        verdicts[r->verdict], (unsigned long long)r->states, (unsigned)r->objects, all,
+        outcomes[DLAB_HISTORY_INFO]);
+    put(c, "\"answered\":%zu,",
+        outcomes[DLAB_HISTORY_OK] + (failures_tell ? outcomes[DLAB_HISTORY_FAIL] : 0));
     put(c, "\"timed\":%s,\"witnesses\":%zu,", c->found.timed ? "true" : "false",
         r->shrunk_count > 0 ? r->shrunk_count : r->window_count);
     if (r->excerpt) put(c, "\"excerpt\":true,");
@@ -262,11 +276,10 @@ static void write_isolation(call *c, const dlab_isolation_result *r)
     put(c, "]}");
 }
 
-/* Should isolation be checked? A history with transactions implies it if the specification is still the
- * default, a single register. */
+/* Should isolation be checked? If no question was chosen, a history with transactions implies it. */
 static bool asks_isolation(const call *c)
 {
-    if (c->transactions || c->options.specification != DLAB_SPECIFICATION_REGISTER) return c->transactions;
+    if (c->has_spec) return c->transactions;
     for (size_t i = 0; i < dlab_history_count(&c->history); i++)
         if (dlab_history_at(&c->history, i)->f == DLAB_F_TXN) return true;
     return false;
@@ -277,6 +290,12 @@ static void check_isolation(call *c)
     const dlab_isolation_options options = { .fail_semantics = c->options.fail_semantics,
                                              .initial = c->options.initial };
     dlab_isolation_result found;
+    if (c->options.any_initial || c->options.nil_unknown) {
+        (void)dlab_fail(&c->err, DLAB_EINVAL,
+                        "transactions are checked with an exact initial value, and a read of nil found no "
+                        "value: change these settings under More");
+        return;
+    }
     if (dlab_check_transactions(&c->history, &options, &c->memory, &found, &c->err) != DLAB_OK) return;
     write_isolation(c, &found);
     dlab_isolation_result_free(&found);
@@ -291,11 +310,28 @@ static void place_by_times(call *c)
     (void)dlab_history_complete(&c->history, &c->err);
 }
 
+/* A checker refuses "operation N" or "transaction N", where N counts from `first`. Put its line in front. */
+static void name_line(call *c, size_t first)
+{
+    const dlab_error refusal = c->err;
+    const char *const text = refusal.text;
+    if (strncmp(text, "operation ", strlen("operation ")) != 0 &&
+        strncmp(text, "transaction ", strlen("transaction ")) != 0)
+        return;
+    const size_t index = (size_t)strtoll(strchr(text, ' '), NULL, 10) - first;
+    if (index >= c->lines.count) return;
+    const dlab_operation_lines *lines = lines_of(c, index);
+    c->err.code = DLAB_OK;
+    (void)dlab_fail(&c->err, refusal.code, "line %lld: %s",
+                    (long long)(lines->call != 0 ? lines->call : lines->reply), text);
+}
+
 static void load_and_check(call *c, const char *text, size_t length)
 {
     dlab_buffer nemesis = { .row_size = sizeof(dlab_history_event) };
     c->source.text = text;
     c->source.length = length;
+    c->source.lines = &c->lines;
     if (dlab_history_open(&c->history, &c->memory, &c->err)) return;
     if (dlab_history_load(&c->history, &c->source, &nemesis, &c->found, &c->err) == DLAB_OK) {
         place_by_times(c);
@@ -306,7 +342,9 @@ static void load_and_check(call *c, const char *text, size_t length)
             write_answer(c);
             dlab_check_result_free(&c->result);
         }
+        if (c->err.code != DLAB_OK) name_line(c, asks_isolation(c) ? 0 : 1);
     }
+    dlab_buffer_free(&c->lines, &c->memory);
     dlab_buffer_free(&nemesis, &c->memory);
     dlab_history_close(&c->history);
 }
@@ -318,6 +356,7 @@ int page_check(void)
     call c = { .memory = { .budget = DLAB_PAGE_MEMORY },
                .source = { .notation = -1, .order = DLAB_TEXT_ORDER_AUTO, .independent = DLAB_PAIRS_AUTO },
                .level = DLAB_ISOLATION_SERIALIZABLE,
+               .lines = { .row_size = sizeof(dlab_operation_lines) },
                .out = { .row_size = 1 },
                .options = { .order = true,
                             .explain = true,

@@ -20,6 +20,7 @@ static void release(PyObject *capsule)
 {
     dlab_py_history *h = PyCapsule_GetPointer(capsule, CAPSULE);
     dlab_buffer_free(&h->nemesis, &h->memory);
+    dlab_buffer_free(&h->lines, &h->memory);
     dlab_history_close(&h->history);
     PyMem_Free(h);
 }
@@ -37,6 +38,7 @@ PyObject *dlab_py_history_new(dlab_py_state *state, dlab_py_history **out)
     dlab_py_history *h = PyMem_Calloc(1, sizeof *h);
     if (h == NULL) return PyErr_NoMemory();
     h->nemesis.row_size = sizeof(dlab_history_event);
+    h->lines.row_size = sizeof(dlab_operation_lines);
     if (dlab_history_open(&h->history, &h->memory, &err) != DLAB_OK) {
         PyMem_Free(h);
         return dlab_py_raise(state, &err);
@@ -82,6 +84,7 @@ static PyObject *core_history_read(PyObject *module, PyObject *args)
     const bool known = source.notation >= 0 && source.order >= 0;
     PyObject *capsule = known ? dlab_py_history_new(state, &h) : NULL;
     if (capsule != NULL) {
+        source.lines = &h->lines;
         dlab_py_gil gil = { .total = 0 };
         source.poll_arg = &gil;
         dlab_py_release_gil(&gil);
@@ -217,6 +220,13 @@ PyObject *dlab_py_history_parts(const dlab_py_history *h)
 static PyObject *core_history_parts(PyObject *Py_UNUSED(module), PyObject *capsule)
 {
     return dlab_py_history_of(capsule) != NULL ? dlab_py_history_parts(dlab_py_history_of(capsule)) : NULL;
+}
+
+static PyObject *core_history_lines(PyObject *Py_UNUSED(module), PyObject *capsule)
+{
+    const dlab_py_history *h = dlab_py_history_of(capsule);
+    if (h == NULL) return NULL;
+    return copy_of(&h->lines, descr_of(Py_BuildValue("[(ss)(ss)]", "call", "i8", "reply", "i8")));
 }
 
 /* The state for building a history from arrays. */
@@ -484,6 +494,9 @@ PyMethodDef dlab_py_history_methods[] = {
     { "history_parts", core_history_parts, METH_O,
       PyDoc_STR("history_parts(history, /)\n--\n\n"
                 "Copies of its tables: operations, elements, nemesis (events), texts; timed; events.") },
+    { "history_lines", core_history_lines, METH_O,
+      PyDoc_STR("history_lines(history, /)\n--\n\n"
+                "For each operation that history_read found, the lines of its call and reply, or 0.") },
     { "history_open", core_history_open, METH_VARARGS,
       PyDoc_STR(
           "history_open(operations, elements, texts, placed, timed, /)\n--\n\n"

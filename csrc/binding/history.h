@@ -9,6 +9,7 @@ typedef struct dlab_py_history {
     dlab_memory memory;
     dlab_history history;
     dlab_buffer nemesis; /* dlab_history_event; see dlab_history_read */
+    dlab_buffer lines;   /* dlab_operation_lines, if it was read from text */
     bool timed;          /* its events came with times */
     dlab_history_found found;
 } dlab_py_history;

@@ -808,6 +808,9 @@ def history_write(history: Any, notation: str, independent: bool, /) -> bytes: .
 def history_parts(history: Any, /) -> dict[str, Any]:
     """Copies of its tables: operations, elements, nemesis (events), texts; timed; events (how many)."""
 
+def history_lines(history: Any, /) -> Any:
+    """For each operation that history_read found, the lines of its call and reply, or 0."""
+
 def history_open(
     operations: NDArray[Any],
     elements: NDArray[Any],

@@ -155,6 +155,16 @@ def test_a_write_skew_is_explained_and_a_file_is_checked(programs):
     assert found.returncode == 1 and verdict.witness.text in found.stdout
     dl.generate_history("txn_list_append", ops=50).to_edn(programs / "history.edn")
     assert "kept: strict_serializable" in run(programs / "check_isolation", programs / "history.edn")
+    first = "\n{:type :ok :value [[:r 1 nil] [:w 2 1]]}\n"
+    for second, code, words in [
+        ("{:type :ok :value [[:r 2 nil] [:w 1 1]]}", 1, "T1: line 3"),
+        ("{:process 1 :type :ok :f :txn :steps []}", 2, "line 3: the reply to txn has no value"),
+    ]:
+        (path := programs / "ends.edn").write_text(first + second)
+        found = subprocess.run(
+            [programs / "check_isolation", path], capture_output=True, text=True, check=False
+        )
+        assert found.returncode == code and words in found.stdout + found.stderr
 
 
 def test_a_stale_read_is_not_linearizable(programs):

@@ -9,6 +9,13 @@
 
 #include "engine/containers/rows.h"
 
+int dlab_read_event_add(dlab_history *history, const dlab_history_event *event, dlab_buffer *lines,
+                        dlab_error *err)
+{
+    const int code = dlab_history_event_add(history, event, err);
+    return code != DLAB_OK ? code : dlab_buffer_push(lines, history->memory, &event->line, 1, err);
+}
+
 static int by_time(const void *x, const void *y)
 {
     const dlab_waiting_event *a = x, *b = y;
@@ -39,13 +46,14 @@ static bool bring_forward(dlab_waiting_event *events, size_t count)
     return false;
 }
 
-int dlab_waiting_add(dlab_history *history, dlab_waiting_event *events, size_t count, dlab_error *err)
+int dlab_waiting_add(dlab_history *history, dlab_waiting_event *events, size_t count, dlab_buffer *lines,
+                     dlab_error *err)
 {
     dlab_error why = { .code = DLAB_OK };
     for (size_t i = 0; i < count; i++) {
-        if (dlab_history_event_add(history, &events[i].event, &why) == DLAB_OK) continue;
+        if (dlab_read_event_add(history, &events[i].event, lines, &why) == DLAB_OK) continue;
         if (why.code != DLAB_EINVAL || !bring_forward(events + i, count - i) ||
-            dlab_history_event_add(history, &events[i].event, NULL))
+            dlab_read_event_add(history, &events[i].event, lines, NULL))
             return dlab_fail(err, why.code, "%s", why.text);
         why.code = DLAB_OK;
     }
@@ -88,16 +96,20 @@ static void find_neighbours(dlab_waiting_event *ends, size_t count, process_end 
     }
 }
 
-/* Add the invoke event of a transaction. It has no steps, like that of an interactive transaction. */
-static int begin(dlab_history *history, dlab_history_event event, int64_t time, dlab_error *err)
+/* Add the invoke event of a transaction. It has no steps, like that of an interactive transaction, and no
+ * line. */
+static int begin(dlab_history *history, dlab_history_event event, int64_t time, dlab_buffer *lines,
+                 dlab_error *err)
 {
     event.type = DLAB_HISTORY_INVOKE;
     event.time = time;
+    event.line = 0;
     const int code = dlab_history_list(history, NULL, 0, &event.value, err);
-    return code != DLAB_OK ? code : dlab_history_event_add(history, &event, err);
+    return code != DLAB_OK ? code : dlab_read_event_add(history, &event, lines, err);
 }
 
-int dlab_history_ends_add(dlab_history *history, dlab_waiting_event *ends, size_t count, dlab_error *err)
+int dlab_history_ends_add(dlab_history *history, dlab_waiting_event *ends, size_t count, dlab_buffer *lines,
+                          dlab_error *err)
 {
     DLAB_TYPED_ROWS(process_end) sorted = { 0 };
     DLAB_TYPED_ROWS(neighbours) related = { 0 };
@@ -107,10 +119,11 @@ int dlab_history_ends_add(dlab_history *history, dlab_waiting_event *ends, size_
 
     if (code == DLAB_OK && count > 0) find_neighbours(ends, count, sorted.rows, has);
     for (size_t k = 0; k < count && code == DLAB_OK; k++)
-        if (!has[k].before) code = begin(history, ends[k].event, ends[0].event.time, err);
+        if (!has[k].before) code = begin(history, ends[k].event, ends[0].event.time, lines, err);
     for (size_t k = 0; k < count && code == DLAB_OK; k++) {
-        code = dlab_history_event_add(history, &ends[k].event, err);
-        if (code == DLAB_OK && has[k].after) code = begin(history, ends[k].event, ends[k].event.time, err);
+        code = dlab_read_event_add(history, &ends[k].event, lines, err);
+        if (code == DLAB_OK && has[k].after)
+            code = begin(history, ends[k].event, ends[k].event.time, lines, err);
     }
     dlab_rows_free(&sorted, history->memory);
     dlab_rows_free(&related, history->memory);

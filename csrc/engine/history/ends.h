@@ -10,14 +10,21 @@ typedef struct dlab_waiting_event {
     bool alone;     /* it names no process */
 } dlab_waiting_event;
 
+/* Add an event to the history, and its line to `lines` (rows of int64_t), which thus has the line of each
+ * place in the order of events. */
+int dlab_read_event_add(dlab_history *history, const dlab_history_event *event, dlab_buffer *lines,
+                        dlab_error *err);
+
 /* Sort by time; equal times keep the order of the text. */
 void dlab_waiting_sort(dlab_waiting_event *events, size_t count);
 
 /* Add sorted events to the history. Simultaneous events of one process are reordered if needed, so that calls
  * and replies alternate. */
-int dlab_waiting_add(dlab_history *history, dlab_waiting_event *events, size_t count, dlab_error *err);
+int dlab_waiting_add(dlab_history *history, dlab_waiting_event *events, size_t count, dlab_buffer *lines,
+                     dlab_error *err);
 
 /* Add transactions of which only the ends are known, in the order in which they ended. */
-int dlab_history_ends_add(dlab_history *history, dlab_waiting_event *ends, size_t count, dlab_error *err);
+int dlab_history_ends_add(dlab_history *history, dlab_waiting_event *ends, size_t count, dlab_buffer *lines,
+                          dlab_error *err);
 
 #endif

@@ -4,12 +4,17 @@
  *     INFO [2026-01-31 10:00:00,000] jepsen worker 3 - jepsen.util 3  :invoke  :write  [7 1]
  *
  * Such lines become events in EDN, all others become empty ones, so that errors name the right line. The
- * detail of an unknown outcome (:timed-out, an exception) is left out. */
+ * detail of an unknown outcome (:timed-out, an exception) is left out.
+ *
+ * A line that is nearly an event is an error: to skip it would change the history, and so the verdict. */
 #include <string.h>
 
 #include <distlab/history_text.h>
 
+#include "engine/base/texts.h"
 #include "engine/history/notation.h"
+
+enum { WORD_SHOWN = 40 };
 
 typedef struct span {
     const char *at, *end;
@@ -98,61 +103,150 @@ static bool is_edn_event(const char *at, const char *end)
     return process && type;
 }
 
-int dlab_log_to_edn(const char *text, size_t length, dlab_memory *memory, dlab_buffer *out, dlab_error *err)
+typedef struct converter {
+    dlab_texts functions; /* the names that the log invokes come first, then others that were looked up */
+    size_t invoked;       /* the number of the first kind */
+    size_t line;
+    dlab_buffer *out;
+    dlab_memory *memory;
+    dlab_error *err;
+} converter;
+
+static size_t size_of(span word) { return (size_t)(word.end - word.at); }
+
+static span without_colon(span word)
+{
+    return (span){ word.at + (word.at < word.end && *word.at == ':'), word.end };
+}
+
+static bool is_name_character(char c)
+{
+    return ((c | 0x20) >= 'a' && (c | 0x20) <= 'z') || (c >= '0' && c <= '9') || c == '_';
+}
+
+static bool is_keyword(span word)
+{
+    return size_of(word) > 1 && *word.at == ':' && is_name_character(word.at[1]);
+}
+
+/* Is the word `type`, in any case and with at most two more letters? */
+static bool resembles(span word, const char *type)
+{
+    const size_t length = strlen(type);
+    if (size_of(word) < length || size_of(word) > length + 2) return false;
+    for (size_t i = 0; i < size_of(word); i++)
+        if (i < length ? (word.at[i] | 0x20) != type[i] : !is_name_character(word.at[i])) return false;
+    return true;
+}
+
+static int function_id(converter *c, span word, uint32_t *id)
+{
+    const span name = without_colon(word);
+    return dlab_texts_intern(&c->functions, name.at, size_of(name), id, c->memory, c->err);
+}
+
+static int fail_field(const converter *c, const char *field, span word)
+{
+    static const char missing[] = "missing";
+    const span found = word.at < word.end ? word : (span){ missing, missing + strlen(missing) };
+    return dlab_fail(c->err, DLAB_EINVAL,
+                     "line %zu: %s is %.*s; expected an event such as '0 :invoke :write 1'", c->line, field,
+                     size_of(found) < WORD_SHOWN ? (int)size_of(found) : WORD_SHOWN, found.at);
+}
+
+/* Fail if three consecutive words are an event with one damaged field. Words of other messages can follow a
+ * number too, so an unknown type counts only before a function that the log invokes. */
+static int check_words(converter *c, span process, span type, span f)
+{
+    const bool is_client = is_process(process) && *process.at != ':';
+    if (is_type(type) && is_client) return fail_field(c, "f", f);
+    if (is_type(type) && is_keyword(f) && process.at < process.end) return fail_field(c, "process", process);
+    const span name = without_colon(type);
+    bool is_suspect = is_type(type) && is_keyword(f);
+    if (is_client) {
+        const bool is_call = resembles(name, "invoke");
+        const bool is_reply = resembles(name, "ok") || resembles(name, "fail") || resembles(name, "info");
+        const bool are_keywords = is_keyword(type) && is_keyword(f);
+        if (are_keywords ? is_call || is_reply : is_call && size_of(type) == strlen("invoke") && f.at < f.end)
+            return fail_field(c, "type", type);
+        is_suspect = are_keywords ? !is(type, ":f") : is(type, "ok") || is(type, "fail") || is(type, "info");
+    }
+    if (!is_suspect) return DLAB_OK;
+    uint32_t id;
+    const int code = function_id(c, f, &id);
+    if (code != DLAB_OK || id >= c->invoked) return code;
+    return is_client ? fail_field(c, "type", type) : fail_field(c, "process", process);
+}
+
+/* Fail if a line without an event has a damaged one. The maps in Jepsen's results have none. */
+static int check_other_line(converter *c, const char *at, const char *end)
+{
+    span parts[4], before = { at, at };
+    if (find_operation(at, end, parts)) return DLAB_OK;
+    int code = DLAB_OK;
+    ptrdiff_t depth = 0;
+    for (span word = next_word(at, end); word.at < word.end && code == DLAB_OK;) {
+        const span next = next_word(word.end, end);
+        const bool is_entry = size_of(before) >= 5 && is((span){ before.end - 5, before.end }, ":type");
+        if (depth <= 0 && !is_entry) code = check_words(c, before, word, next);
+        for (const char *letter = word.at; letter < word.end; letter++)
+            depth += (*letter == '{') - (*letter == '}');
+        before = word;
+        word = next;
+    }
+    return code;
+}
+
+/* Write the event of a line in EDN. If the line has no value, neither has the event. */
+static int convert_line(converter *c, const char *at, const char *end)
 {
     static const char *const names[] = { "{:process ", " :type ", " :f ", " :value " };
-    const char *const end = text + length;
-    bool any = false;
-    int code = DLAB_OK;
-    size_t number = 1;
-    for (const char *at = text; at < end && code == DLAB_OK; number++) {
-        const char *line = memchr(at, '\n', (size_t)(end - at));
-        span parts[4];
-        if (line == NULL) line = end;
-        if (is_edn_event(at, line))
-            return dlab_fail(
-                err, DLAB_EINVAL,
-                "line %zu: this is an event in EDN, but the text begins as a log; keep the lines "
-                "of one of the two formats",
-                number);
-        if (find_operation(at, line, parts)) {
-            any = true;
-            for (int i = 0; i < 4 && code == DLAB_OK; i++) {
-                const size_t size = (size_t)(parts[i].end - parts[i].at);
-                code = dlab_buffer_push(out, memory, names[i], strlen(names[i]), err);
-                if (code == DLAB_OK)
-                    code = dlab_buffer_push(out, memory, size > 0 ? parts[i].at : "nil", size > 0 ? size : 3,
-                                            err);
-            }
-            if (code == DLAB_OK) code = dlab_buffer_push(out, memory, "}", 1, err);
-        }
-        if (code == DLAB_OK) code = dlab_buffer_push(out, memory, "\n", 1, err);
-        at = line + 1;
+    span parts[4], further[4];
+    if (is_edn_event(at, end))
+        return dlab_fail(c->err, DLAB_EINVAL,
+                         "line %zu: this is an event in EDN, but the text begins as a log; keep the lines "
+                         "of one of the two formats",
+                         c->line);
+    if (!find_operation(at, end, parts)) return dlab_buffer_push(c->out, c->memory, "\n", 1, c->err);
+    /* The detail of a fail or info is free text, which may quote an event. */
+    const bool has_detail = is(parts[1], ":fail") || is(parts[1], ":info");
+    if (!has_detail && find_operation(parts[3].end, end, further))
+        return dlab_fail(c->err, DLAB_EINVAL,
+                         "line %zu: a second event follows the value; expected one a line", c->line);
+    uint32_t id;
+    int code = is(parts[1], ":invoke") ? function_id(c, parts[2], &id) : DLAB_OK;
+    for (int i = 0; i < 4 && parts[i].at != parts[i].end && code == DLAB_OK; i++) {
+        code = dlab_buffer_push(c->out, c->memory, names[i], strlen(names[i]), c->err);
+        if (code == DLAB_OK)
+            code = dlab_buffer_push(c->out, c->memory, parts[i].at, size_of(parts[i]), c->err);
     }
-    if (code != DLAB_OK || any) return code;
+    return code != DLAB_OK ? code : dlab_buffer_push(c->out, c->memory, "}\n", 2, c->err);
+}
+
+static int for_each_line(converter *c, span text, int (*visit)(converter *c, const char *at, const char *end))
+{
+    int code = DLAB_OK;
+    c->line = 0;
+    for (const char *at = text.at; at < text.end && code == DLAB_OK;) {
+        const char *end = memchr(at, '\n', (size_t)(text.end - at));
+        c->line++;
+        code = visit(c, at, end != NULL ? end : text.end);
+        at = end != NULL ? end + 1 : text.end;
+    }
+    return code;
+}
+
+int dlab_log_to_edn(const char *text, size_t length, dlab_memory *memory, dlab_buffer *out, dlab_error *err)
+{
+    converter c = { .functions = dlab_texts_empty(), .out = out, .memory = memory, .err = err };
+    const span whole = { text, text + length };
+    int code = for_each_line(&c, whole, convert_line);
+    c.invoked = c.functions.spans.count;
+    if (code == DLAB_OK) code = for_each_line(&c, whole, check_other_line);
+    dlab_texts_free(&c.functions, memory);
+    if (code != DLAB_OK || out->count > c.line) return code; /* there is more than the ends of lines */
     return dlab_fail(
         err, DLAB_EINVAL,
         "line 1: no line tells of an operation; expected a history in EDN or JSON, or a log with "
         "lines such as '0 :invoke :write 1'");
-}
-
-static const char *past_space(const char *at, const char *end)
-{
-    while (at < end && (is_space(*at) || *at == '\n')) at++;
-    return at;
-}
-
-int32_t dlab_history_notation(const char *text, size_t length)
-{
-    const char *const end = text + length;
-    const size_t mark = length >= 3 && memcmp(text, "\xef\xbb\xbf", 3) == 0 ? 3 : 0;
-    const char *at = past_space(text + mark, end);
-    const bool list = at < end && *at == '[';
-    if (list) at = past_space(at + 1, end);
-    if (at == end) return DLAB_NOTATION_EDN;
-    if (list && *at == ']') return DLAB_NOTATION_JSON;
-    if (*at != '{')
-        return strchr(list ? "#;([\"" : "#;(", *at) != NULL ? DLAB_NOTATION_EDN : DLAB_NOTATION_LOG;
-    at = past_space(at + 1, end);
-    return at < end && (*at == '"' || *at == '}') ? DLAB_NOTATION_JSON : DLAB_NOTATION_EDN;
 }

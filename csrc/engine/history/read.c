@@ -11,9 +11,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "engine/base/texts.h"
 #include "engine/containers/rows.h"
+#include "engine/history/absent.h"
 #include "engine/history/ends.h"
 #include "engine/history/notation.h"
+#include "engine/history/pasted.h"
 
 enum { POLL_EVERY = 4096, SHOWN = 60, STEP_MAX = 1000000000 };
 
@@ -50,10 +53,12 @@ typedef struct loader {
     dlab_reader reader;
     dlab_buffer *nemesis;
     DLAB_TYPED_ROWS(dlab_waiting_event) waiting;
-    dlab_buffer text; /* scratch space for printing one value */
-    bool ends_only;   /* all events so far are ends of transactions */
-    int timed;        /* whether events have times; -1 before the first event */
-    uint64_t events;  /* the number of events of clients */
+    dlab_other_fields others;
+    dlab_buffer lines; /* int64_t: the line of each event that was added */
+    dlab_buffer text;  /* scratch space for printing one value */
+    bool ends_only;    /* all events so far are ends of transactions */
+    int timed;         /* whether events have times; -1 before the first event */
+    uint64_t events;   /* the number of events of clients */
     int64_t last;
     int64_t process;       /* of the previous event */
     uint64_t process_runs; /* runs of consecutive events of one process */
@@ -202,20 +207,26 @@ static bool is_text(const loader *l, const dlab_form *node, const char *text)
            memcmp(dlab_node_text(&l->reader, node), text, node->length) == 0;
 }
 
-/* Find the value node of each field of an event; 0 for a field that is absent. */
+/* Find the value node of each field of an event; 0 for a field that is absent. Note the names of the other
+ * fields, except the index that Jepsen and distlab write. */
 static int find_fields(loader *l, uint32_t map, uint32_t fields[FIELD_COUNT])
 {
     uint32_t child = map + 1;
     memset(fields, 0, FIELD_COUNT * sizeof *fields);
+    l->others.nodes.count = 0;
     for (uint32_t i = 0; i < at(l, map)->children; i += 2) {
         const dlab_form *name = at(l, child);
         const uint32_t value = name->next;
-        for (int f = 0; f < FIELD_COUNT; f++) {
-            if (!is_text(l, name, field_names[f])) continue;
+        int f = 0;
+        while (f < FIELD_COUNT && !is_text(l, name, field_names[f])) f++;
+        if (f < FIELD_COUNT) {
             if (fields[f] != 0)
                 return dlab_reader_fail_at(&l->reader, name, "the event has %s twice; expected it once",
                                            field_names[f]);
             fields[f] = value;
+        } else if (is_named(name) && !is_text(l, name, "index")) {
+            const int code = dlab_rows_push(&l->others.nodes, l->history->memory, l->err, child);
+            if (code != DLAB_OK) return code;
         }
         child = at(l, value)->next;
     }
@@ -344,7 +355,7 @@ static int add(loader *l, dlab_history_event *e, bool alone)
         l->process = e->process;
         l->last = e->time;
     }
-    if (!sorted && !l->ends_only) return dlab_history_event_add(l->history, e, l->err);
+    if (!sorted && !l->ends_only) return dlab_read_event_add(l->history, e, &l->lines, l->err);
     return dlab_rows_push(&l->waiting, l->history->memory, l->err,
                           (dlab_waiting_event){ *e, l->events, alone });
 }
@@ -404,6 +415,9 @@ static int event(loader *l, uint32_t map)
     e.process = process != 0 ? at(l, process)->number : 0;
     code = time_of(l, map, fields[FIELD_TIME], &e.time);
     if (code == DLAB_OK) code = key_and_value(l, fields, &e);
+    if (code == DLAB_OK)
+        code = dlab_absent_check(&l->others, &l->reader, l->history, &e, fields[FIELD_VALUE] != 0,
+                                 fields[FIELD_KEY] != 0);
     return code == DLAB_OK ? add(l, &e, process == 0) : code;
 }
 
@@ -411,8 +425,22 @@ static int add_waiting(loader *l)
 {
     dlab_waiting_event *const w = l->waiting.rows;
     if (l->source->order == DLAB_TEXT_ORDER_TIMES) dlab_waiting_sort(w, l->waiting.count);
-    if (l->ends_only) return dlab_history_ends_add(l->history, w, l->waiting.count, l->err);
-    return dlab_waiting_add(l->history, w, l->waiting.count, l->err);
+    if (l->ends_only) return dlab_history_ends_add(l->history, w, l->waiting.count, &l->lines, l->err);
+    return dlab_waiting_add(l->history, w, l->waiting.count, &l->lines, l->err);
+}
+
+/* Give the caller the lines of each operation. */
+static int report_lines(loader *l)
+{
+    const int64_t *const line_at = DLAB_ROWS_OF(const int64_t, l->lines);
+    int code = DLAB_OK;
+    for (size_t k = 0; k < dlab_history_count(l->history) && code == DLAB_OK; k++) {
+        const dlab_operation *op = dlab_history_at(l->history, k);
+        const dlab_operation_lines lines = { line_at[op->called],
+                                             op->returned != DLAB_NO_EVENT ? line_at[op->returned] : 0 };
+        code = dlab_buffer_push(l->source->lines, l->history->memory, &lines, 1, l->err);
+    }
+    return code;
 }
 
 static int load(loader *l)
@@ -428,10 +456,12 @@ static int load(loader *l)
             return dlab_fail(l->err, DLAB_ESTOP, "reading was stopped after %" PRIu64 " events",
                              l->reader.forms);
     }
+    if (code == DLAB_OK) code = dlab_absent_finish(&l->others, l->history, l->err);
     if (code == DLAB_OK) code = add_waiting(l);
     if (code == DLAB_OK) code = check_order(l);
     if (code == DLAB_OK && l->pairs == 0 && l->no_pair.code != DLAB_OK)
         code = dlab_fail(l->err, l->no_pair.code, "%s", l->no_pair.text);
+    if (code == DLAB_OK && l->source->lines != NULL) code = report_lines(l);
     return code == DLAB_OK ? dlab_history_complete(l->history, l->err) : code;
 }
 
@@ -439,20 +469,21 @@ int dlab_history_load(dlab_history *history, const dlab_history_source *source, 
                       dlab_history_found *found, dlab_error *err)
 {
     dlab_history_source own = *source;
-    dlab_buffer edn = { .row_size = 1 };
+    dlab_buffer cleaned = { .row_size = 1 }, edn = { .row_size = 1 };
     *found = (dlab_history_found){ .timed = false };
     loader l = { .history = history,
                  .source = &own,
                  .nemesis = nemesis,
-
+                 .others = { .names = dlab_texts_empty() },
+                 .lines = { .row_size = sizeof(int64_t) },
                  .text = { .row_size = 1 },
                  .timed = -1,
                  .last = INT64_MIN,
                  .found = found,
                  .err = err };
-    int code = DLAB_OK;
-    if (source->notation == DLAB_NOTATION_LOG) {
-        code = dlab_log_to_edn(source->text, source->length, history->memory, &edn, err);
+    int code = dlab_source_clean(&own, &cleaned, history->memory, err);
+    if (code == DLAB_OK && source->notation == DLAB_NOTATION_LOG) {
+        code = dlab_log_to_edn(own.text, own.length, history->memory, &edn, err);
         own.text = edn.rows;
         own.length = edn.count;
         own.notation = DLAB_NOTATION_EDN;
@@ -467,6 +498,9 @@ int dlab_history_load(dlab_history *history, const dlab_history_source *source, 
     dlab_reader_close(&l.reader);
     dlab_rows_free(&l.waiting, history->memory);
     dlab_buffer_free(&l.text, history->memory);
+    dlab_other_fields_free(&l.others, history->memory);
+    dlab_buffer_free(&l.lines, history->memory);
+    dlab_buffer_free(&cleaned, history->memory);
     dlab_buffer_free(&edn, history->memory);
     return code;
 }

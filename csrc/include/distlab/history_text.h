@@ -6,7 +6,8 @@
  * Integers, booleans, nil, text and lists become values of the history; a set becomes the sorted list of its
  * elements; anything else (keywords, fractions, maps, tagged values) becomes text in EDN, written so that
  * equal values have equal texts and no string is taken for one of them. Broken text, a missing entry, an
- * answer without a question: an error that names the line and says what was expected. */
+ * answer without a question: an error that names the line and says what was expected. So is a write or a
+ * read's reply without a value, and a line of a log that is nearly an event. */
 #ifndef DISTLAB_HISTORY_TEXT_H
 #define DISTLAB_HISTORY_TEXT_H
 #include <distlab/history.h>
@@ -41,6 +42,11 @@ enum {
 /* Are values pairs [key value]? AUTO: yes when all are and a read asks for [key nil]. */
 enum { DLAB_PAIRS_NO, DLAB_PAIRS_YES, DLAB_PAIRS_AUTO };
 
+/* The lines, counted from 1, in which an operation's call and reply begin; 0 if the text lacks that event. */
+typedef struct dlab_operation_lines {
+    int64_t call, reply;
+} dlab_operation_lines;
+
 typedef struct dlab_history_source {
     const char *text;
     size_t length;
@@ -48,6 +54,8 @@ typedef struct dlab_history_source {
     int32_t independent;                      /* DLAB_PAIRS_* */
     bool (*poll)(void *arg, uint64_t events); /* true: stop; optional */
     void *poll_arg;
+    dlab_buffer
+        *lines; /* optional; gets a dlab_operation_lines for each operation, in the history's memory */
 } dlab_history_source;
 
 /* What was found in a text. */

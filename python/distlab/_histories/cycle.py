@@ -12,6 +12,7 @@ from distlab._base.aliases import Axes
 from distlab._base.checks import truncate
 from distlab._histories.isolation_names import name_of, steps_text
 from distlab._histories.page import COLOURS, RED
+from distlab._histories.reading import lines_text
 from distlab._markup.markup import escape
 
 if TYPE_CHECKING:
@@ -48,7 +49,8 @@ def picture_rows(anomaly: Anomaly) -> list[Row]:
             if k == MAX_ROWS - 2:
                 rows.append(Row(f"{count - MAX_ROWS + 1} more transactions", "#FFFFFF", " ", False))
             continue
-        text = f"{name_of(history, op.index)}{OUTCOME_SUFFIXES[op.outcome]}:  {steps_text(op)}"
+        place = lines_text(history, op.index, ", {}")
+        text = f"{name_of(history, op.index)}{place}{OUTCOME_SUFFIXES[op.outcome]}:  {steps_text(op)}"
         text = truncate(text, MAX_CHARACTERS)
         arrow, missed = "", False
         if anomaly.cycle:

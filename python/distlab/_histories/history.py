@@ -230,7 +230,10 @@ class History:
             low, high = (_nanoseconds("between", t) for t in between)
             keep &= (rows["call"] <= high) & (rows["ret"] >= low)
         core = _core.history_open(rows[keep], self.elements, self.texts, True, self.parts["timed"])
-        return History(core, self.source, Reading(left_out=self.reading.left_out), _tied=self._tied)
+        lines = self.reading.lines
+        return History(
+            core, self.source, Reading(lines=None if lines is None else lines[keep]), _tied=self._tied
+        )
 
     def frame(self) -> DataFrame:
         """The operations as a pandas DataFrame, with times in nanoseconds."""

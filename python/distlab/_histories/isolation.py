@@ -152,7 +152,7 @@ class IsolationVerdict:
         cut_short = any(self._core_level_verdict(name)[0] is None for name in core_levels)
         source = self._defined or details
         self.reason = source.get("reason", "steps") if self.valid is None and cut_short else None
-        if self.valid and (details.get("committed") == 0 or history.reading.left_out):
+        if self.valid and details.get("committed") == 0:
             self.valid = None
 
     def _core_level_verdict(self, level: str) -> tuple[bool | None, Anomaly | None]:

@@ -5,10 +5,11 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from distlab._base.checks import plural
-from distlab._histories.cycle import OUTCOME_SUFFIXES, cycle_svg
+from distlab._histories.cycle import MAX_ROWS, OUTCOME_SUFFIXES, cycle_svg
 from distlab._histories.elle_levels import BOUNDED
 from distlab._histories.isolation_names import anomaly_number, levels, name_of, steps_text, without_steps
 from distlab._histories.page import PAGE_CSS
+from distlab._histories.reading import lines_text
 from distlab._markup.markup import block, escape, fit, page_table, quiet
 from distlab._markup.reading import report, scrolling
 
@@ -55,8 +56,9 @@ def case_lines(anomaly: Anomaly) -> list[str]:
     lines = [f"{anomaly.title}: {anomaly.meaning}."]
     for op in anomaly.transactions[:MAX_TRANSACTIONS_SHOWN]:
         process = "" if anomaly.history.numbered else f", process {op.process}"
+        place = lines_text(anomaly.history, op.index, ", {}")
         lines.append(
-            f"  {name_of(anomaly.history, op.index)}{process}{OUTCOME_SUFFIXES[op.outcome]}:  "
+            f"  {name_of(anomaly.history, op.index)}{process}{place}{OUTCOME_SUFFIXES[op.outcome]}:  "
             f"{steps_text(op, 50)}"
         )
     return lines + [f"  {line}" for line in _explain_anomaly(anomaly)]
@@ -98,7 +100,7 @@ def _summary(verdict: IsolationVerdict) -> list[str]:
         lines.append("Appends to lists need no search for the order of the writes.")
     elif verdict.valid is None and verdict.details["committed"] == 0:
         return ["No transaction committed, so nothing was checked."]
-    elif verdict.valid is None and verdict.level in BOUNDED and not verdict.history.reading.left_out:
+    elif verdict.valid is None and verdict.level in BOUNDED:
         lines.append(_undecided_reason(verdict.level))
     other_heading = "Allowed at this level" if verdict.valid else "Also found"
     for heading, forbidden in (("Forbidden at this level", True), (other_heading, False)):
@@ -134,7 +136,13 @@ def verdict_lines(verdict: IsolationVerdict) -> list[str]:
 
 def _case_html(anomaly: Anomaly, detail: int = 2) -> str:
     picture = f'<div style="overflow-x:auto">{cycle_svg(anomaly)}</div>' if detail else ""
-    words = "<br>".join(map(escape, _explain_anomaly(anomaly))) if detail > 1 else ""
+    sentences = _explain_anomaly(anomaly) if detail > 1 else []
+    history, transactions = anomaly.history, anomaly.transactions[:MAX_TRANSACTIONS_SHOWN]
+    are_all_drawn = detail > 0 and len(transactions) <= MAX_ROWS
+    if history.reading.lines is not None and not are_all_drawn:
+        places = (f"{name_of(history, op.index)}: {lines_text(history, op.index)}" for op in transactions)
+        sentences.append(f"{'; '.join(places)}.")
+    words = "<br>".join(map(escape, sentences))
     return f"<p><b>{escape(anomaly.title)}</b>: {escape(anomaly.meaning)}</p>{picture}<p>{words}</p>"
 
 

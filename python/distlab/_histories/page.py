@@ -7,8 +7,9 @@ from typing import TYPE_CHECKING
 
 from distlab._base.files import PAGE, write_text
 from distlab._histories.operation import describe, value_text
+from distlab._histories.reading import lines_text
 from distlab._histories.timeline import bars, label, title
-from distlab._histories.why import remarks, when
+from distlab._histories.why import OPERATIONS_SHOWN, remarks, when
 from distlab._markup.markup import block, code, escape, fit, page_table, quiet, table
 from distlab._markup.reading import report, scrolling
 
@@ -99,13 +100,13 @@ def timeline_svg(verdict: Verdict | Guarantee, limit: int, stretch: float = 0) -
     for i, lane in enumerate(lanes):
         parts.append(f'<text x="2" y="{LANE * i + 17}" fill="currentColor">{escape(lane)}</text>')
     for bar in drawn:
-        parts.append(_bar(bar, step))
+        parts.append(_bar(bar, step, lines_text(verdict.history, bar.op.index, " ({})")))
     place = f'x="{LEFT}" y="{height - 6}" fill="currentColor" opacity=".7"'
     parts.append(f"<text {place}>order of events (number) →</text></svg>")
     return "".join(parts)
 
 
-def _bar(bar: Bar, step: float) -> str:
+def _bar(bar: Bar, step: float, place: str) -> str:
     x, w = LEFT + step * bar.start, max(step * (bar.end - bar.start), 2)
     y = LANE * bar.lane + 4
     red = bar.role in ("stuck", "witness")
@@ -119,7 +120,8 @@ def _bar(bar: Bar, step: float) -> str:
         at = LEFT + step * bar.point
         mark = f'<path d="M{at:.1f} {y - 2}v{BAR + 4}" stroke="currentColor" stroke-width="2"/>'
     return (
-        f'<g><title>{escape(title(bar.op))}</title><rect x="{x:.1f}" y="{y}" width="{w:.1f}" height="{BAR}" '
+        f"<g><title>{escape(title(bar.op))}{place}</title>"
+        f'<rect x="{x:.1f}" y="{y}" width="{w:.1f}" height="{BAR}" '
         f'rx="2" fill="{COLOURS[bar.op.outcome]}" opacity="{0.5 if bar.open else 1}"{frame}{dash}/>'
         f'<text x="{x + 3:.1f}" y="{y + 13}" fill="#111">{escape(text)}</text>{mark}</g>'
     )
@@ -127,13 +129,19 @@ def _bar(bar: Bar, step: float) -> str:
 
 def verdict_html(verdict: Verdict) -> str:
     """A verdict: the result, the explanation and a small plot."""
-    lines = remarks(verdict.explain())
+    lines, history = remarks(verdict.explain()), verdict.history
+    places = ""
+    if verdict.valid is False and history.reading.lines is not None:
+        listed = verdict.witness[:OPERATIONS_SHOWN]
+        items = (f"{lines_text(history, op.index)}: {escape(describe(op))}" for op in listed)
+        places = f"<p>{'<br>'.join(items)}</p>"
 
     def build(count: int) -> str:
         head = f"<p><b>{escape(lines[0])}</b></p>"
         why = "".join(f"<p>{escape(line)}</p>" for line in lines[1:])
         picture = f'<div style="overflow-x:auto">{timeline_svg(verdict, count)}</div>' if count else ""
-        return block(head, why, picture, quiet("<code>.witness .window .order .plot() .to_html(path)</code>"))
+        hints = quiet("<code>.witness .window .order .plot() .to_html(path)</code>")
+        return block(head, why, picture, places, hints)
 
     return fit(build, [INLINE_BARS, 8, 4, 0])
 

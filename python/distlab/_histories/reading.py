@@ -1,4 +1,4 @@
-"""Locate and parse history files, and report what was read or skipped.
+"""Locate and parse history files, and report what was read and from which lines.
 
 A history comes from a file, from the folder in which Jepsen or Maelstrom stored a test, or from a run that
 distlab saved.
@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import numpy as np
 
 from distlab import _core
-from distlab._base.checks import boolean, one_of, short, warn
+from distlab._base.checks import boolean, one_of, warn
 from distlab._base.files import text_of
 from distlab._base.word_lists import join_words
 from distlab._histories.operation import NEVER, time_text
@@ -31,35 +31,13 @@ ZIP = b"PK\3\4"
 SQLITE = b"SQLite format 3\0"
 NOTATION_NAMES = {"edn": "EDN", "jsonl": "JSON", "log": "a log of Jepsen"}
 FUNCTIONS_SHOWN = 6
-# LOG_EVENT matches the log lines that engine/history/log.c accepts. LOG_DAMAGED matches near misses: a type
-# and a function without a valid process, or a process and a type without a function. It does not match the
-# `:type :ok` in Jepsen's printed results.
-TYPE = r":(?:invoke|ok|fail|info)"
-LOG_EVENT = re.compile(rf"(?<!\S)(?:\d+|:nemesis)\s+{TYPE}\s+:\S")
-LOG_DAMAGED = re.compile(
-    rf"(?<!\S)(?:\d+\s+{TYPE}(?!\S)|(?!\S*:type\s)\S+\s+{TYPE}\s+:\w"
-    rf"|\d+\s+(?i:{TYPE}[a-z]?[a-z]?\s+:|invoke\s+:?)\w)"  # a misspelt type
-)
-# Matches a line whose event type is unknown or lacks its colon, and captures the function name. The line
-# counts as damaged only if valid events in the log use the same function.
-LOG_UNKNOWN = re.compile(r"(?<!\S)\d+\s+(?::(?!f\s)\w+\s+:|(?:ok|fail|info)\s+:?)([\w-]+)")
-LOG_FUNCTION = re.compile(r":invoke\s+:([\w-]+)")
-# Together these three find a read's reply whose result is not under the key "value" and would be read as nil.
-REPLY = re.compile(r"""[:"]type"?[\s:]+"?ok\b""")
-READS = re.compile(r"""[:"]f"?[\s:]+"?(?:read|get|txn|dequeue|pop|poll)\b""")
-MISNAMED = re.compile(r"""[:"](?:val|values|Value|output|result|return|response)(?:"\s*:|\s)""")
-COMMENT = re.compile(r"^[ \t]*(?:#(?![\w.]+\{)|//|```).*", re.MULTILINE)  # but not #jepsen.history.Op{
-JSON_START = re.compile(r'\s*(?:\[\s*)?\{\s*"[^"]*"\s*:(?![A-Za-z])')
-CALL = re.compile(r"""[:"]invoke(?![\w-])""")
-NEMESIS = re.compile(r"""[:"]nemesis(?![\w-])""")
 
 
 class Reading(NamedTuple):
-    """Details of how a history file was parsed: its notation, skipped lines and line numbers."""
+    """Details of how a history file was parsed: its notation and line numbers."""
 
     notation: str = ""
-    left_out: tuple[int, ...] = ()  # lines that look like events and could not be read
-    lines: np.ndarray | None = None  # line number of each call; None unless there is one call per line
+    lines: np.ndarray | None = None  # for each operation, those of its "call" and "reply"; 0: there is none
 
 
 def core_of(
@@ -69,7 +47,6 @@ def core_of(
     pairs = 2 if independent is None else int(boolean("independent", independent))
     order = one_of("order", order, ORDERS)
     text, name = text_of(source)
-    text = _without_comments(text)
     data = text.encode("utf-8", "surrogatepass")
     form = form or _core.history_notation(data)
     try:
@@ -87,55 +64,20 @@ def core_of(
             f"{parts['step_line']} by {parts['step'] / 1e6:g} ms. The order of the lines is used; "
             'order="times" sorts by time.'
         )
-    if form != "log":
-        _refuse_misnamed_results(text, name)
-    left_out = _damaged_lines(text, name) if form == "log" else ()
-    lines = None if order == "times" else _call_lines(text, len(parts["operations"]))
-    return core, name, Reading(form, left_out, lines)
+    return core, name, Reading(form, _core.history_lines(core))
 
 
-def _without_comments(text: str) -> str:
-    """Blank out comment lines and Markdown fences if the text is JSON, keeping the line numbers."""
-    if not any(mark in text for mark in ("#", "//", "```")):
-        return text
-    stripped = COMMENT.sub("", text)
-    return stripped if JSON_START.match(stripped) else text
+def _line_numbers(history: History, index: int) -> list[int]:
+    lines = history.reading.lines
+    return [] if lines is None else sorted(set(lines[index].tolist()) - {0})
 
 
-def _damaged_lines(text: str, name: str) -> tuple[int, ...]:
-    """Warn of log lines that look like events but cannot be parsed, and return their line numbers."""
-    functions = set(LOG_FUNCTION.findall(text))
-    damaged = [
-        (number, line)
-        for number, line in enumerate(text.split("\n"), 1)
-        if not LOG_EVENT.search(line)
-        and (LOG_DAMAGED.search(line) or functions.intersection(LOG_UNKNOWN.findall(line)))
-    ]
-    if damaged:
-        others_text = f", and {len(damaged) - 1} more like it" if len(damaged) > 1 else ""
-        warn(
-            f"{name or 'history'}: line {damaged[0][0]} was left out{others_text}: expected an event such as "
-            f"'0 :invoke :write 1', got {short(damaged[0][1].strip()[-50:])}"
-        )
-    return tuple(number for number, _ in damaged)
-
-
-def _refuse_misnamed_results(text: str, name: str) -> None:
-    """Raise ValueError for a reply whose result is not under the key "value"."""
-    for number, line in enumerate(text.split("\n"), 1):
-        lacks_value = '"value"' not in line and ":value " not in line and "{" in line and "}" in line
-        if lacks_value and MISNAMED.search(line) and REPLY.search(line) and READS.search(line):
-            raise ValueError(f'{name or "history"}: line {number}: the key of the result must be "value"')
-
-
-def _call_lines(text: str, count: int) -> np.ndarray | None:
-    """Return the line number of each call, or None unless exactly `count` lines contain a client's call."""
-    lines = [
-        number
-        for number, line in enumerate(text.split("\n"), 1)
-        if "invoke" in line and CALL.search(line) and not ("nemesis" in line and NEMESIS.search(line))
-    ]
-    return np.array(lines) if len(lines) == count else None
+def lines_text(history: History, index: int, form: str = "{}") -> str:
+    """Return where an operation is written, such as "lines 3 and 7", in `form`; "" if it was not read."""
+    numbers = _line_numbers(history, index)
+    if not numbers:
+        return ""
+    return form.format(f"line{'s' if len(numbers) > 1 else ''} {' and '.join(map(str, numbers))}")
 
 
 @contextmanager
@@ -147,7 +89,7 @@ def naming_lines(history: History, first: int = 0) -> Iterator[None]:
         match, lines = re.match(r"(?:operation|transaction) (\d+)\b", str(error)), history.reading.lines
         if match and lines is not None and 0 <= int(match[1]) - first < len(lines):
             where = f"{history.source}: " if history.source else ""
-            error.args = (f"{where}line {lines[int(match[1]) - first]}: {error}",)
+            error.args = (f"{where}line {_line_numbers(history, int(match[1]) - first)[0]}: {error}",)
         raise
 
 
@@ -156,7 +98,7 @@ def _count_text(number: int, word: str, ending: str = "s") -> str:
 
 
 def what_was_read(history: History) -> list[str]:
-    """Return lines that summarise the contents of a history's file and any lines that were skipped."""
+    """Return lines that summarise the contents of a history's file."""
     reading, rows = history.reading, history.array
     lines = []
     if reading.notation and history.source:
@@ -164,11 +106,6 @@ def what_was_read(history: History) -> list[str]:
         text = f"Read {history.source} as {notation}: {_count_text(len(rows), 'operation')}"
         operations = _describe_operations(history) if len(rows) else ""
         lines.append(f"{text}{operations}{_describe_nemesis_and_open_calls(history)}.")
-    if reading.left_out:
-        lines.append(
-            f"Left out: {_count_text(len(reading.left_out), 'line')} with a damaged event, first line "
-            f"{reading.left_out[0]}. No check passes until such lines are mended or removed."
-        )
     return lines
 
 
@@ -190,7 +127,7 @@ def _describe_nemesis_and_open_calls(history: History) -> str:
     if len(unended):
         lines = history.reading.lines
         text += f"; the file ends before the reply to {_count_text(len(unended), 'call')}"
-        text += "" if lines is None else f", first in line {lines[unended[0]]}"
+        text += "" if lines is None else f", first in line {lines['call'][unended[0]]}"
     return text
 
 

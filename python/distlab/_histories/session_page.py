@@ -10,6 +10,7 @@ from distlab import _core
 from distlab._base.checks import plural
 from distlab._histories.operation import describe, time_text
 from distlab._histories.page import PAGE_CSS, timeline_svg
+from distlab._histories.reading import lines_text
 from distlab._histories.why import when
 from distlab._markup.markup import block, code, escape, fit, page_table, quiet, table
 from distlab._markup.reading import report, scrolling
@@ -50,10 +51,18 @@ def _violation_texts(verdict: SessionVerdict) -> list[tuple[Guarantee, str]]:
     for guarantee in verdict:
         first_name = first_with_text.setdefault(guarantee.text, guarantee.name)
         is_repeat = guarantee.text and first_name != guarantee.name
-        texts.append(
-            (guarantee, f"The earliest violation is that of {first_name}." if is_repeat else guarantee.text)
-        )
+        text = f"The earliest violation is that of {first_name}." if is_repeat else _with_lines(guarantee)
+        texts.append((guarantee, text))
     return texts
+
+
+def _with_lines(guarantee: Guarantee) -> str:
+    """Return the text of the earliest violation, and where the file has each of its operations."""
+    history = guarantee.history
+    if history.reading.lines is None or not guarantee.witness:
+        return guarantee.text
+    places = (f"{describe(op)} ({lines_text(history, op.index)})" for op in guarantee.witness)
+    return f"{guarantee.text} See {'; '.join(places)}."
 
 
 def _status_text(guarantee: Guarantee) -> str:
@@ -152,7 +161,7 @@ def session_page(verdict: SessionVerdict) -> str:
     marks = ["red" if guarantee.valid is False else "" for guarantee in verdict]
     parts.append(scrolling(page_table(("guarantee", "verdict", "what it says"), rows, marks, thead=False)))
     for guarantee, text in _violation_texts(verdict):
-        if not guarantee.text or text != guarantee.text:
+        if not guarantee.text or not text.startswith(guarantee.text):
             continue
         parts.append(f"<h2>{guarantee.name}</h2><p>{escape(guarantee.text)}</p>")
         parts.append(scrolling(timeline_svg(guarantee, MAX_OPERATIONS_SHOWN, PICTURE_WIDTH)))

@@ -219,7 +219,7 @@ class SessionVerdict:
     Attributes
     ----------
     valid : bool or None
-        Whether all guarantees are kept. None: there was nothing to check, or lines of the file were left out.
+        Whether all guarantees are kept. None: there was nothing to check.
     strongest : list of str
         The kept levels that no other kept level contains, for example ["causal_convergence", "pram"].
     staleness : array of float
@@ -256,13 +256,11 @@ class SessionVerdict:
         answers = {guarantee.valid for guarantee in self}
         if False in answers:
             return False
-        return True if True in answers and not self.history.reading.left_out else None
+        return True if True in answers else None
 
     def __bool__(self) -> bool:
         if self.valid is None:
-            why = "there was nothing to check in this history"
-            why = self.words if self.history.reading.left_out else why
-            raise ValueError(f"{why}; use .valid instead")
+            raise ValueError("there was nothing to check in this history; use .valid instead")
         return self.valid
 
     @property
@@ -297,7 +295,7 @@ class SessionVerdict:
     def words(self) -> str:
         """The verdict in a few words."""
         if self.valid is None:
-            return "unknown, lines were left out" if self.history.reading.left_out else "nothing to check"
+            return "nothing to check"
         if self.valid:
             return "all guarantees are kept"
         broken = self.broken

@@ -250,8 +250,6 @@ def _doubt(history: History, fail: str) -> str:
     """Why a valid order of these operations proves nothing, or ""."""
     if len(history) == 0:
         return "the history is empty"
-    if history.reading.left_out:
-        return "lines were left out"
     answers = history.outcomes["ok"] + (history.outcomes["fail"] if fail == "mismatch" else 0)
     return "no operation succeeded" if history.reading.notation and not answers else ""
 
@@ -263,8 +261,8 @@ class Verdict:
     ----------
     valid : bool or None
         Whether the history is consistent. None: a limit was reached before the check was finished, the
-        history is empty, its file has no successful operation or has lines that were left out, or your
-        specification refuses none of its operations in any state.
+        history is empty, its file has no successful operation, or your specification refuses none of its
+        operations in any state.
     reason : str
         The limit that was reached, or one of the other causes of None.
     order : list of Operation
@@ -373,8 +371,6 @@ class Verdict:
                 "would pass. It must return None for an impossible operation, and the history needs one "
                 "whose result depends on the state, such as a read."
             )
-        if self._doubt and self.history.reading.left_out:
-            return f"{head}. They have a valid order, but lines of the file were left out."
         if self.valid is None and not self._doubt:
             return f"{head}. {limit(self, cost)}{assumed(self)}"
         if self.valid is not False and not self.history.outcomes["ok"]:
@@ -389,7 +385,7 @@ class Verdict:
             more = f", {placed} of {open_} with unknown outcome assumed to have happened" if open_ else ""
             objects = f"{self.objects} object{'s' if self.objects != 1 else ''}"
             return f"{head}{more}, {objects} ({cost}).{assumed(self)}"
-        return "\n".join([f"{head} ({cost}).{assumed(self)}", *(why(self) if self.stuck else [])])
+        return "\n".join([f"{head} ({cost}).{assumed(self)}", *why(self)])
 
     def _repr_html_(self) -> str:
         from distlab._histories.page import verdict_html

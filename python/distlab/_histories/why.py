@@ -8,6 +8,7 @@ import numpy as np
 
 from distlab import _core
 from distlab._histories.operation import NIL, OUTCOMES, Operation, describe, time_text, value_text
+from distlab._histories.reading import lines_text
 
 if TYPE_CHECKING:
     from distlab._histories.history import History
@@ -32,7 +33,9 @@ OPTION_HINTS = {
 
 def why(verdict: Verdict) -> list[str]:
     """Return lines that explain why a history is not consistent."""
-    op: Any = verdict.stuck
+    op = verdict.stuck
+    if op is None:  # without real time, no single operation is the first that fails
+        return _list_witness(verdict) if verdict.witness else []
     lines = [f"{describe(op)} fits into no valid order: {when(verdict, op)}."]
     if verdict.details["doubtful"]:
         lines.append(
@@ -51,16 +54,21 @@ def why(verdict: Verdict) -> list[str]:
         )
     if "start" in verdict.details:
         lines.append(f"The operations before the witness leave only one state: {verdict.details['start']}.")
+    return lines + _list_witness(verdict) + _option_hints(verdict) + _tie_hint(verdict)
+
+
+def _list_witness(verdict: Verdict) -> list[str]:
+    witness = verdict.witness
     subject = (
         "This operation alone has" if len(witness) == 1 else f"These {len(witness)} operations alone have"
     )
-    lines.append(f"{subject} no valid order:")
+    lines = [f"{subject} no valid order:"]
     lines += [f"  {describe(other)}  [{when(verdict, other)}]" for other in witness[:OPERATIONS_SHOWN]]
     if len(witness) > OPERATIONS_SHOWN:
         lines += [f"  and {len(witness) - OPERATIONS_SHOWN} more", *_repeated_values(verdict)]
-    if excerpt:
+    if verdict.details["excerpt"]:
         lines.append("Operations that only lead up to these are left out: no order of them helps.")
-    return lines + _option_hints(verdict) + _tie_hint(verdict)
+    return lines
 
 
 def remarks(explanation: str) -> list[str]:
@@ -136,7 +144,8 @@ def _explain_unwritten_value(verdict: Verdict) -> list[str]:
     if alike:
         kinds = {str: "text", int: "an integer", bool: "a boolean", float: "a fraction", list: "a list"}
         line += (
-            f"; {describe(alike[0])} has {kinds.get(type(_written_value(alike[0])), 'another value')}, "
+            f"; {describe(alike[0])}{lines_text(verdict.history, alike[0].index, ' ({})')} "
+            f"has {kinds.get(type(_written_value(alike[0])), 'another value')}, "
             f"not {kinds.get(type(unwritten[0]), 'the same value')}"
         )
     return [f"{line}."]
@@ -262,9 +271,12 @@ def _witness_fails(verdict: Verdict, options: dict[str, Any]) -> bool:
 
 
 def when(verdict: Verdict | SessionVerdict, op: Operation) -> str:
-    """When an operation was called and answered."""
-    if not verdict.history.parts["timed"]:
+    """When an operation was called and answered, and in which lines if it was read from text."""
+    history = verdict.history
+    if not history.parts["timed"]:
+        if history.reading.lines is not None:
+            return lines_text(history, op.index, "{}" if op.ret is not None else "{}, no answer")
         ret = f"answered by event {op.ret + 1}" if op.ret is not None else "no answer"
         return f"called by event {op.call + 1}, {ret}"
     ret = f"answered at {time_text(op.ret)}" if op.ret is not None else "no answer"
-    return f"called at {time_text(op.call)}, {ret}"
+    return f"{lines_text(history, op.index, '{}, ')}called at {time_text(op.call)}, {ret}"

@@ -46,6 +46,14 @@ function describe(op) {
   return `${asks}${where}: ${outcome === "info" ? "no answer" : outcome}`;
 }
 
+/** "lines 3 and 7". A call or reply that the file lacks has the line 0. */
+function linesText(lines) {
+  const known = [...new Set(lines)].filter((line) => line > 0).sort((a, b) => a - b);
+  return `line${known.length > 1 ? "s" : ""} ${known.join(" and ")}`;
+}
+
+const describeWithLines = (op) => `${describe(op)} (${linesText(op.lines)})`;
+
 /** Few events get wide bars. */
 const stepOf = (events, width) => Math.min(120, Math.max(34, (width - BAR.left) / (events + 1)));
 
@@ -120,14 +128,14 @@ function barOf({ op, start, stop, lane }, red, stuck, moment, step) {
   const mark =
     moment === undefined ? "" : `<path d="M${at} ${y - 2}v22" stroke="var(--ink)" stroke-width="2"/>`;
   return (
-    `<g><title>${safely(describe(op))}</title><rect x="${x}" y="${y}" width="${width}"` +
+    `<g><title>${safely(describeWithLines(op))}</title><rect x="${x}" y="${y}" width="${width}"` +
     ` height="${BAR.height}" rx="4" fill="${FILLS[op.outcome]}"${frame}/>` +
     `<text x="${x + 3}" y="${y + 13}">${safely(cut)}</text>${mark}</g>`
   );
 }
 
 /** The verdict in words: a heading, and sentences. */
-function verdictWords(answer, { spec, criterion, fail }) {
+function verdictWords(answer, { spec = "register", criterion }) {
   const word = criterion === "sequential" ? "sequentially consistent" : "linearizable";
   const count = `${answer.operations} operation${answer.operations === 1 ? "" : "s"} as ${spec}`;
   const states = `${answer.states} states`;
@@ -137,15 +145,12 @@ function verdictWords(answer, { spec, criterion, fail }) {
     return [`Unknown whether ${word}`, `${count}. ${limit} distlab in Python takes larger histories.`];
   }
   if (answer.verdict === "yes") {
-    const told = (op) => op.outcome === "ok" || (op.outcome === "fail" && fail === "mismatch");
-    const all = answer.shown.length === answer.operations;
-    if (answer.unknown === answer.operations || (all && !answer.shown.some(told)))
-      return ["Nothing to check", "No operation of this history succeeded."];
+    if (answer.answered === 0) return ["Nothing to check", "No operation of this history succeeded."];
     const open = answer.unknown ? ` ${answer.unknown} have no known outcome.` : "";
     return [`${word[0].toUpperCase()}${word.slice(1)}`, `${count}, ${states}.${open}`];
   }
   const stuck = answer.shown.find((op) => op.index === answer.stuck);
-  const why = stuck ? `${describe(stuck)} fits into no valid order.` : "";
+  const why = stuck ? `${describeWithLines(stuck)} fits into no valid order.` : "";
   const pending = [...new Set(answer.pending)].slice(0, 4).join("; ");
   const were =
     pending && !answer.excerpt && `Possible states when it took effect (within the witness): ${pending}.`;
@@ -157,114 +162,158 @@ function verdictWords(answer, { spec, criterion, fail }) {
   return [`Not ${word}`, `${count}, ${states}.`, why, were, alone, rest].filter(Boolean);
 }
 
+function verdictHtml(answer, options, room) {
+  if (answer.level) return isolationHtml(answer);
+  const [heading, ...sentences] = verdictWords(answer, options);
+  const colour = answer.verdict === "yes" && answer.answered === 0 ? "unknown" : answer.verdict;
+  const words =
+    `<h2 class="${colour}">${safely(heading)}</h2>` +
+    sentences.map((sentence) => `<p>${safely(sentence)}</p>`).join("");
+  if (answer.operations === 0) return words;
+  const witness = answer.shown.filter((op) => answer.verdict === "no" && answer.witness.includes(op.index));
+  const listed = witness.map((op) => `<li>${safely(describeWithLines(op))}</li>`);
+  return (
+    `${words}<div class="scroll" tabindex="0">${timeline(answer, room, options.criterion)}</div>` +
+    (listed.length ? `<ol>${listed.join("")}</ol>` : "") +
+    '<p class="dl-quiet">Blue: ok. Grey: failed. Orange: no known outcome, it may take effect at any ' +
+    "later time. Vertical line: a moment at which an operation can take effect.</p>"
+  );
+}
+
 /** A file as people save it, gzipped or in UTF-16, as plain bytes. */
 async function plainBytes(file) {
-  let bytes = new Uint8Array(await file.arrayBuffer());
+  // A browser refuses to read a file that was saved after it was chosen.
+  const saved = await file.arrayBuffer().catch(() => {
+    throw new Error(`${file.name} has changed since it was chosen, or cannot be read. Choose it again.`);
+  });
+  let bytes = new Uint8Array(saved);
   if (bytes[0] === 0x1f && bytes[1] === 0x8b) {
     const stream = new Blob([bytes]).stream().pipeThrough(new DecompressionStream("gzip"));
-    bytes = new Uint8Array(await new Response(stream).arrayBuffer());
+    const inflated = await new Response(stream).arrayBuffer().catch(() => {
+      throw new Error(`${file.name} is damaged.`);
+    });
+    bytes = new Uint8Array(inflated);
   }
   const wide = { "255 254": "utf-16le", "254 255": "utf-16be" }[`${bytes[0]} ${bytes[1]}`];
   return wide ? new TextEncoder().encode(new TextDecoder(wide).decode(bytes)) : bytes;
 }
 
+/** The request for the core: a line for each option, an empty line, and the history. */
+async function checkRequest({ file, text, options }) {
+  const head = Object.entries(options).map(([name, value]) => `${name} ${value}\n`);
+  const top = new TextEncoder().encode(`${head.join("")}\n`);
+  const body = file ? await plainBytes(file) : new TextEncoder().encode(text);
+  const request = new Uint8Array(top.length + body.length);
+  request.set(top);
+  request.set(body, top.length);
+  return request;
+}
+
+/** The form holds all inputs: a file or a text, never both, and the question. Only the user changes these. */
 class Checker {
   constructor(form, core) {
     this.form = form;
     this.core = core;
     this.place = document.getElementById("verdict");
-    const { file, text } = form.elements;
-    text.placeholder = EXAMPLE;
-    file.addEventListener("change", () => this.load(file.files[0]));
-    form.addEventListener("change", ({ target }) => target !== file && this.check());
+    this.current = new Current(
+      form,
+      () => this.inputs(),
+      (isCurrent) => isCurrent || this.place.replaceChildren(),
+    );
+    const { file, text, spec } = form.elements;
+    text.addEventListener("input", () => {
+      file.value = "";
+      this.offer();
+    });
+    form.addEventListener("input", () => this.withdraw());
+    form.addEventListener("change", () => this.check());
     form.addEventListener("submit", (event) => {
       event.preventDefault();
       this.check();
     });
-    for (const kind of ["dragover", "drop"]) addEventListener(kind, (event) => event.preventDefault());
-    addEventListener("drop", ({ dataTransfer }) => this.load(dataTransfer.files[0]));
     document.getElementById("example").addEventListener("click", () => {
-      text.value = form.elements.spec.value === "transactions" ? WRITE_SKEW : EXAMPLE;
-      this.bytes = null;
+      text.value = spec.value === "transactions" ? WRITE_SKEW : EXAMPLE;
+      file.value = "";
       this.check();
     });
-    text.addEventListener("input", () => {
-      this.bytes = null;
+    this.watchFile(file, text);
+    addEventListener("pageshow", () => this.offer());
+    this.offer();
+  }
+
+  watchFile(input, text) {
+    input.addEventListener("change", () => {
+      if (input.files.length > 0) text.value = "";
+    });
+    // Choosing the same file again raises "cancel" instead of "change".
+    input.addEventListener("cancel", () => this.current.holds() || this.check());
+    // The user may come back from saving the file in an editor.
+    addEventListener("focus", () => {
+      const start = input.files[0]?.slice(0, 1);
+      start?.arrayBuffer().catch(() => this.check());
+    });
+    for (const kind of ["dragover", "drop"]) addEventListener(kind, (event) => event.preventDefault());
+    addEventListener("drop", ({ dataTransfer }) => {
+      if (dataTransfer.files.length === 0) return;
+      const first = new DataTransfer();
+      first.items.add(dataTransfer.files[0]);
+      input.files = first.files;
+      text.value = "";
+      this.check();
     });
   }
 
-  async load(file) {
-    if (!file) return;
-    try {
-      this.bytes = await plainBytes(file);
-    } catch {
-      this.place.innerHTML = `<h2>This cannot be checked</h2><p>${safely(file.name)} is damaged.</p>`;
-      return;
-    }
-    this.form.elements.text.value = "";
-    this.form.elements.text.placeholder = `${file.name}, ${shown(file.size / 1000)} kB`;
-    this.check();
+  inputs() {
+    const { elements } = this.form;
+    const given = OPTIONS.map((name) => [name, elements[name].value.trim()]);
+    const options = Object.fromEntries(given.filter(([, value]) => value !== ""));
+    return { file: elements.file.files[0], text: elements.text.value, options };
   }
 
-  options() {
-    const given = OPTIONS.map((name) => [name, this.form.elements[name].value.trim()]);
-    return Object.fromEntries(given.filter(([, value]) => value !== ""));
-  }
-
-  /** Transactions have a level, and other objects a criterion. */
+  /** Transactions have a level, and other objects a criterion. A history that is recognised can be either. */
   offer() {
-    const { spec, level, criterion } = this.form.elements;
-    level.parentElement.style.display = spec.value === "transactions" ? "" : "none";
+    const { spec, level, criterion, file, text } = this.form.elements;
+    text.placeholder = file.value ? "Or type a history here instead of the file." : EXAMPLE;
+    level.parentElement.style.display = ["", "transactions"].includes(spec.value) ? "" : "none";
     criterion.parentElement.style.display = spec.value === "transactions" ? "none" : "";
   }
 
-  async check() {
+  /** Remove the verdict, and end the check that is running. */
+  withdraw() {
+    this.current.clear();
+    this.running?.abort();
+    if (this.core?.running) this.core.stop();
+    this.place.ariaBusy = "false";
+  }
+
+  check() {
     this.offer();
-    const options = this.options();
-    const head = Object.entries(options).map(([name, value]) => `${name} ${value}\n`);
-    const top = new TextEncoder().encode(`${head.join("")}\n`);
-    const body = withoutComments(this.bytes ?? new TextEncoder().encode(this.form.elements.text.value));
-    if (body.length === 0) return;
-    const request = new Uint8Array(top.length + body.length);
-    request.set(top);
-    request.set(body, top.length);
-    this.place.innerHTML = "<p>checking ...</p>";
-    try {
-      const { verdict } = await this.core.ask("check", "check", request);
-      this.show(verdict, options);
-      this.tellOfDamage(linesLeftOut(new TextDecoder().decode(body), options.format));
-    } catch (error) {
-      if (error instanceof Replaced) return;
-      this.place.innerHTML = `<h2>This cannot be checked</h2><p>${safely(error.message)}</p>`;
-    }
+    this.withdraw();
+    const { file, text } = this.inputs();
+    if (!file && text === "") return;
+    this.running = new AbortController();
+    const { signal } = this.running;
+    this.place.ariaBusy = "true";
+    this.place.innerHTML = '<p>Checking… <button type="button">Stop</button></p>';
+    this.place.querySelector("button").addEventListener("click", () => {
+      this.withdraw();
+      this.show("<p>Stopped, without a verdict.</p>");
+    });
+    this.current.run(
+      async (inputs) => {
+        if (!this.core) throw new Error("This browser cannot run the core.");
+        const request = await checkRequest(inputs);
+        signal.throwIfAborted();
+        return (await this.core.ask("check", "check", request)).verdict;
+      },
+      (answer, { options }) => this.show(verdictHtml(answer, options, this.form.elements.text.offsetWidth)),
+      (error) => this.show(`<h2>This cannot be checked</h2><p>${safely(error.message)}</p>`),
+    );
+  }
+
+  show(html) {
+    this.place.innerHTML = html;
+    this.place.ariaBusy = "false";
     this.place.dataset.ready = String(Number(this.place.dataset.ready ?? 0) + 1);
-  }
-
-  tellOfDamage(lines) {
-    if (lines.length === 0) return;
-    if (this.seen.verdict === "yes") this.place.innerHTML = '<h2 class="unknown">Unknown</h2>';
-    this.place.querySelector("h2").insertAdjacentHTML("afterend", leftOutHtml(lines));
-  }
-
-  show(answer, options) {
-    this.seen = answer;
-    if (answer.level) {
-      this.form.elements.spec.value = "transactions";
-      this.offer();
-      this.place.innerHTML = isolationHtml(answer);
-      return;
-    }
-    const [heading, ...lines] = verdictWords(answer, options);
-    const picture = timeline(answer, this.form.elements.text.offsetWidth, options.criterion);
-    const operations = answer.shown.filter((op) => answer.witness.includes(op.index));
-    const listed =
-      answer.verdict === "no" ? operations.map((op) => `<li>${safely(describe(op))}</li>`) : [];
-    this.place.innerHTML =
-      `<h2 class="${answer.verdict}">${safely(heading)}</h2>` +
-      lines.map((line) => `<p>${safely(line)}</p>`).join("") +
-      (answer.operations ? `<div class="scroll" tabindex="0">${picture}</div>` : "") +
-      (listed.length ? `<ol>${listed.join("")}</ol>` : "") +
-      '<p class="dl-quiet">Blue: ok. Grey: failed. Orange: no known outcome, it may take effect at any ' +
-      "later time. Vertical line: a moment at which an operation can take effect.</p>";
   }
 }

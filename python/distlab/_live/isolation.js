@@ -7,10 +7,10 @@ const WRITE_SKEW = `{:process 0, :type :invoke, :f :txn, :value [[:r :x nil] [:w
 {:process 0, :type :ok, :f :txn, :value [[:r :x nil] [:w :y 1]]}
 {:process 1, :type :ok, :f :txn, :value [[:r :y nil] [:w :x 1]]}`;
 
-/** "T3: [[r x 1] [w y 2]]" */
-function transactionText({ index, outcome, f, argument, result }) {
+/** "T3, lines 4 and 9: [[r x 1] [w y 2]]" */
+function transactionText({ index, outcome, f, argument, result, lines }) {
   const steps = valueText(result ?? argument ?? "");
-  const text = `T${index}${ENDS[outcome]}: ${f === "txn" ? "" : `${f} `}${steps}`;
+  const text = `T${index}, ${linesText(lines)}${ENDS[outcome]}: ${f === "txn" ? "" : `${f} `}${steps}`;
   return text.length <= CYCLE.letters ? text : `${text.slice(0, CYCLE.letters - 1)}…`;
 }
 

@@ -19,7 +19,7 @@ from distlab._stored.old_defaults import describe_for_pages
 
 PLAYGROUND = ("page_panel", "link", "trace", "run", "goals", "task", "playground")
 GALLERY = ("search", "gallery")  # scripts for the list of models, which a page with one model omits
-CHECKER = ("numbers", "core", "damaged", "isolation", "check")
+CHECKER = ("numbers", "core", "current", "isolation", "check")
 OWN_PAGES = {"Models": "index.html", "Check a history": "check.html"}
 PAGE_MARKS = {
     "index.html": "<title>All models · distlab</title>",

@@ -180,8 +180,8 @@ def _parser() -> Parser:
         epilog=f"specifications and the operations they know:\n{specs}\n\n"
         f"guarantees of --session:\n{guarantees}\n\n"
         f"levels of --isolation:\n{textwrap.indent(names, '  ')}\n\n"
-        "exit codes: 0 yes, 1 no, 3 unknown (a budget ran out, the history is empty, or lines were\n"
-        "left out), 2 a mistake in the call or the file",
+        "exit codes: 0 yes, 1 no, 3 unknown (a budget ran out, or the history is empty),\n"
+        "2 a mistake in the call or the file",
     )
     parser.add_argument("file", nargs="?", metavar="FILE", help="file or folder with the history")
     parser.add_argument(

@@ -54,21 +54,25 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     dlab_error err = { 0 };
     dlab_buffer nemesis = { .row_size = sizeof(dlab_history_event) };
     dlab_history_found found;
+    dlab_buffer lines = { .row_size = sizeof(dlab_operation_lines) };
     if (size < 1) return 0;
     const dlab_history_source source = { .text = (const char *)data + 1,
                                          .length = size - 1,
                                          .notation = data[0] & 64 ? DLAB_NOTATION_LOG : data[0] & 1,
                                          .independent = (data[0] & 2) != 0,
-                                         .order = (data[0] >> 2) % 4 };
+                                         .order = (data[0] >> 2) % 4,
+                                         .lines = &lines };
     demand(dlab_history_open(&history, &memory, &err) == DLAB_OK);
     const int code = dlab_history_load(&history, &source, &nemesis, &found, &err);
     if (code == DLAB_OK) {
+        demand(lines.count == dlab_history_count(&history));
         come_back(&history, found.timed, source.independent, DLAB_NOTATION_EDN);
         come_back(&history, found.timed, source.independent, DLAB_NOTATION_JSON);
     } else {
         demand(strncmp(err.text, "line ", 5) == 0);
     }
     dlab_buffer_free(&nemesis, &memory);
+    dlab_buffer_free(&lines, &memory);
     dlab_history_close(&history);
     demand(memory.used == 0);
     return 0;

@@ -194,7 +194,7 @@ static void broken_edn_is_refused(void **state)
         { E " :time 5}\n{:process 0 :type :ok :f :read :value 1}",
           "line 2: the event has no time while those before have one; expected a time in every event or in "
           "none" },
-        { E " :time 5}\n{:process 0 :type :ok :f :read :time 4}",
+        { E " :time 5}\n{:process 0 :type :ok :f :read :value nil :time 4}",
           "line 2: time 4 ns lies before that of the event in front, 5 ns; expected events in real-time "
           "order" },
         { "\n{:process 3 :type :ok :f :read :value 1}",

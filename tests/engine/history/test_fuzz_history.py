@@ -15,6 +15,7 @@ SOURCES = [
     for n in ("reader", "edn", "json", "log", "notation", "pairs", "read", "write", "history", "texts")
 ]
 SOURCES += ["csrc/engine/history/ends.c", "csrc/engine/containers/text.c", "csrc/engine/base/texts.c"]
+SOURCES += ["csrc/engine/history/absent.c", "csrc/engine/history/pasted.c"]
 SOURCES += ["csrc/engine/base/memory.c", "csrc/engine/base/error.c"]
 CHECKS = "-fsanitize=fuzzer,address,undefined"
 RUNS = 5_000

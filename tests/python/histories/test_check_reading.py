@@ -1,4 +1,4 @@
-"""The checkers say what they read and what they left out, and explain with whole steps."""
+"""The checkers say what they read, refuse what is damaged, and explain with whole steps."""
 
 import pytest
 
@@ -37,10 +37,10 @@ def test_it_says_what_it_read(tmp_path, capsys, words):
 @pytest.mark.parametrize(
     "line", ["w1 :ok :read 7", "INFO jepsen.util 1\t:ok", "1 :ok read 7", "1 :OK :read 7", "1 invoke read"]
 )
-def test_a_damaged_line_of_a_log_is_named_and_prevents_a_pass(tmp_path, capsys, line, words):
-    code, out, err = check(tmp_path, capsys, LOG + line, words)
-    assert code == 3 and "h.txt: line 7 was left out" in err and "first line 7" in out
-    assert check(tmp_path, capsys, LOG.replace(":read\t1", ":read\t2") + line, words)[0] == 1
+def test_a_damaged_line_of_a_log_is_named_and_prevents_a_verdict(tmp_path, capsys, line, words):
+    for log in (LOG, LOG.replace(":read\t1", ":read\t2")):
+        code, out, err = check(tmp_path, capsys, log + line, words)
+        assert (code, out) == (2, "") and "h.txt: line 7: " in err
 
 
 @pytest.mark.parametrize("words", CHECKS)
@@ -102,12 +102,8 @@ def test_json_may_have_comments_and_a_fence():
 ])  # fmt: skip
 def test_a_reply_that_was_not_understood_lets_no_check_pass(text, tmp_path):
     (path := tmp_path / "history").write_text(text)
-    if text.startswith("{"):
-        with pytest.raises(ValueError, match='line 2: the key of the result must be "value"'):
-            dl.check_linearizable(path, "register")
-        return
-    with pytest.warns(dl.DistlabWarning, match="line 2 was left out"):
-        assert dl.check_linearizable(path, "register").valid is None
+    with pytest.raises(ValueError, match="line 2: (the reply to read has no value|type is)"):
+        dl.check_linearizable(path, "register")
 
 
 @pytest.mark.parametrize("tag", ["", "#jepsen.history.Op"])

@@ -129,12 +129,12 @@ def test_a_value_in_a_log_ends_at_the_first_space_outside_it(read):
 def test_other_lines_of_a_log_are_skipped_unless_they_are_events(read):
     first = "0 :invoke :write 1\n"
     event = EDN_EVENT.replace("VALUE", "1")
+    damaged = {"x :invoke :read": "process", "-1 :invoke :read": "process", "1 :start :write": "type"}
+    for line, field in (damaged | {"1 :invoke read": "f", "1 :invoke :": "f"}).items():
+        with pytest.raises(ValueError, match=f"line 2: {field} is "):
+            read(first + line)
     skipped = (
-        "x :invoke :read",
-        "-1 :invoke :read",
         "1 :start :read",
-        "1 :invoke read",
-        "1 :invoke :",
         "#tag",
         "{:process x :type :ok}",
         "{:process 1 :type :x}",
@@ -143,8 +143,7 @@ def test_other_lines_of_a_log_are_skipped_unless_they_are_events(read):
         f" {event}",
         f"# {event}",
     )
-    with pytest.warns(dl.DistlabWarning, match="line 2 was left out, and 4 more"):
-        assert len(read(first + "\n".join(skipped))) == 1
+    assert len(read(first + "\n".join(skipped))) == 1
     for line in (event, f"#jepsen.history.Op{event}", "{:type :ok, :process 1}"):
         with pytest.raises(ValueError, match="line 2: this is an event in EDN"):
             read(first + line)

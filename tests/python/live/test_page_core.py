@@ -250,7 +250,12 @@ def test_histories_get_the_verdict_of_python(page, pages, form, bug):
     assert f"{verdict.explored} states" in words
     if not verdict.valid:
         listed = [item.text for item in browser.find_elements("css selector", "#verdict li")]
-        assert listed == [str(op).replace('"', "") for op in verdict.witness]
+        places = history.array[["called", "returned"]].tolist()  # the file has one event in each line
+
+        def lines(op):
+            return " and ".join(str(place + 1) for place in places[op.index])
+
+        assert listed == [f"{op} (lines {lines(op)})".replace('"', "") for op in verdict.witness]
 
 
 def test_transactions_are_recognised_and_their_cycle_is_drawn(page, pages):
@@ -287,7 +292,7 @@ def test_a_log_with_a_damaged_line_does_not_pass(page, pages):
     browser.find_element("name", "file").send_keys(str(path))
     wait(browser, 'return document.getElementById("verdict").dataset.ready')
     words = browser.find_element("id", "verdict").text
-    assert words.startswith("Unknown") and "first line 4" in words
+    assert words.startswith("This cannot be checked") and "line 4: type is :okk" in words
 
 
 def test_a_broken_history_names_its_line(page):

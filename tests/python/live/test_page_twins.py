@@ -14,7 +14,7 @@ import pytest
 import distlab as dl
 from distlab import _core
 from distlab._base import words
-from distlab._histories import cycle, reading, timeline
+from distlab._histories import cycle, timeline
 from distlab._inputs import file_table
 from distlab._live import catalogue, listing, parts
 
@@ -160,52 +160,40 @@ def test_transactions_have_the_same_verdict_anomalies_and_cycle(tmp_path):
         listed = re.findall(r"<summary>(.*?) \((\d+)\)", page)
         assert sorted(listed) == sorted((one.name, str(one.count)) for one in verdict.anomalies.values())
         drawn, edges = page.partition("<h3>")[0], verdict.witness.cycle if verdict.witness else []
-        rows = cycle.picture_rows(verdict.witness) if verdict.witness else []
+        witness = dl.check_isolation(dl.History.from_edn(history.to_edn()), **options).witness
+        rows = cycle.picture_rows(witness) if witness else []
         assert re.findall(r'monospace">(.*?):', drawn) == [row.text.partition(":")[0] for row in rows]
         assert re.findall(r"<li>(.*?)</li>", drawn) == [edge.text for edge in edges]
         assert re.findall(r'width="2"/><text [^>]*>([^<]*)', drawn) == [edge.label for edge in edges]
 
 
-def list_damaged_lines(text):
-    """Python refuses a misnamed result. The page names the same line, and lets no check pass."""
-    try:
-        return list(reading.core_of(text, None, None, "auto")[2].left_out)
-    except ValueError as error:
-        return [int(re.search(r"line (\d+): the key of the result", str(error))[1])]
-
-
-@pytest.mark.filterwarnings("ignore:.*left out")
-def test_the_same_lines_are_left_out():
+@needs_core
+@pytest.mark.tier(1)
+def test_the_same_texts_are_read_or_refused(tmp_path):
     replies = ["0 :ok :read 1", "0 :ok", "x :ok :read 1", "0 :OK :read 1", "0 :done :read 1", "0 ok read 1"]
     replies += ["1 invoke read", "{:type :ok :f :read}", "3 :nodes :up"]
     texts = [f"{start}0 :invoke :read nil\n{reply}\n" for reply in replies for start in ("", "[main] ")]
+    call = {"process": 0, "type": "invoke", "f": "read"}
     for key in ("value", "result", "other"):
-        call = {"process": 0, "type": "invoke", "f": "read"}
         texts.append(f"{json.dumps(call)}\n{json.dumps(call | {'type': 'ok', key: 1})}\n")
         texts.append(f"{{:process 0 :type :invoke :f :read}}\n{{:process 0 :type :ok :f :read :{key} 1}}\n")
-    wanted = list(map(list_damaged_lines, texts))
-    assert on_page(["damaged"], "(text) => linesLeftOut(text)", texts) == wanted
-    assert [2] in wanted and [] in wanted
-
-
-def test_the_core_gets_a_pasted_history_without_the_same_comments():
-    call = json.dumps(
-        {"process": 0, "type": "invoke", "f": "write", "value": "a // b\u2028# c"}, ensure_ascii=False
-    )
+    write = json.dumps(call | {"f": "write", "value": "a // b\u2028# c"}, ensure_ascii=False)
     edn = "{:process 0 :type :invoke :f :read}"
-    histories = [call, f"[\n// first\n{call}]", edn, f"#jepsen.history.Op{edn}", "0 :invoke :read nil"]
+    histories = [write, f"[\n// first\n{write}]", edn, f"#jepsen.history.Op{edn}", "0 :invoke :read nil"]
     frames = ["%s", "```json\n%s\n```", "# a\n\t// b\n\n%s\n # c\n", "```\r\n%s\r\n```\r\n"]
-    texts = [frame % history for frame in frames for history in histories]
-    sent = """(value) => {
-      let request;
-      const core = { ask: (_slot, _kind, bytes) => new Promise(() => (request = bytes)) };
-      const form = { elements: { text: { value } } };
-      Checker.prototype.check.call({ core, form, place: {}, offer() {}, options: () => ({}) });
-      return new TextDecoder().decode(request).slice(1);
-    }"""
-    wanted = list(map(reading._without_comments, texts))
-    assert on_page(["damaged", "check"], sent, texts) == wanted
-    assert f"\n{call}\n" in wanted
+    texts += [frame % history for history in histories for frame in frames]
+
+    def read(text):
+        (path := tmp_path / "h").write_bytes(text.encode())
+        try:
+            return len(dl.read_history(path))
+        except ValueError as error:
+            return str(error).removeprefix(f"{path}: ")
+
+    attempt = "(text) => { try { return checked(`\\n${text}`).operations; } catch (e) { return e.message; } }"
+    wanted = list(map(read, texts))
+    assert on_page(["worker"], attempt, texts, CORE.replace("PATH", json.dumps(str(parts.CORE)))) == wanted
+    assert wanted[-20:-12] == [1] * 8 and wanted[2].startswith("line 2: ")
 
 
 @pytest.mark.tier(1)

@@ -1,0 +1,29 @@
+/* Decides whether an event may lack its value. */
+#ifndef DISTLAB_HISTORY_ABSENT_H
+#define DISTLAB_HISTORY_ABSENT_H
+#include "engine/history/notation.h"
+
+/* How a text uses a field that is none of ours. */
+typedef struct dlab_other_field {
+    bool is_context; /* it occurs where it cannot stand for the value */
+    int64_t line;    /* of the first event in which it may stand for the value, or 0 */
+    uint32_t f;      /* the function of that event */
+    int32_t type;
+} dlab_other_field;
+
+typedef struct dlab_other_fields {
+    dlab_texts names;
+    DLAB_TYPED_ROWS(dlab_other_field) uses; /* by the id of the name */
+    DLAB_TYPED_ROWS(uint32_t) nodes;        /* of the names in the current event */
+} dlab_other_fields;
+
+/* Fail if the event, which the reader has just read, certainly lacks its value or misspells its key. */
+int dlab_absent_check(dlab_other_fields *others, const dlab_reader *reader, const dlab_history *history,
+                      const dlab_history_event *event, bool has_value, bool has_key);
+
+/* After the last event: fail if some field has only occurred in place of a value. */
+int dlab_absent_finish(const dlab_other_fields *others, const dlab_history *history, dlab_error *err);
+
+void dlab_other_fields_free(dlab_other_fields *others, dlab_memory *memory);
+
+#endif
