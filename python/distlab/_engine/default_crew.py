@@ -4,6 +4,8 @@ The first rows run here and are timed. The rest go to workers only if that saves
 makes no other difference. `portable_code` judges that beforehand. Workers have copies of the code and of its
 objects, so a worker also refuses a task that has changed these, tried to change a file, or imported the
 user's code from disk. That task and all later ones then run here.
+
+A call in the background (see `processes.Background`) runs nothing here unless it must, however slow that is.
 """
 
 from __future__ import annotations
@@ -13,7 +15,7 @@ import dataclasses
 import pickle
 import time
 from collections.abc import Iterator
-from concurrent.futures import BrokenExecutor, Future
+from concurrent.futures import BrokenExecutor, Future, wait
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
@@ -22,6 +24,7 @@ from distlab._base import code_transfer, notices
 from distlab._engine import executor, portable_code, processes, shared_state
 from distlab._outputs.block import Block
 from distlab._outputs.job import run_rectangle
+from distlab._policies import interrupt
 
 if TYPE_CHECKING:
     from distlab._base.aliases import JsonObject
@@ -33,6 +36,7 @@ MEASURABLE_SECONDS = 0.005  # in less, the fixed cost of a block would pass for 
 SLOW_SECONDS = 10.0  # a shorter first row may consist of imports and compilation
 BYTES_PER_SECOND = 1e8  # at which a task's code and data are sent and compared
 OVERHEAD_MAX = 0.1  # the share of a task that this may take
+GRACE_SECONDS = 0.15  # for the tasks of a cancelled call in the background, so that its workers can stay
 
 # What warm workers would have saved in earlier calls. Many small sweeps, as in a study, are worth a start.
 _missed_seconds = 0.0
@@ -52,7 +56,8 @@ class DefaultCrew(executor.Crew):
         self._constants = shared_state.list_constants(model.own_code.reached if model.calls_python else None)
         if self._run_first_rows():
             # The globals that each run sets are to end with the values of the last row, as in a loop.
-            last = self.cutter.take_last() if self._constants and self.cutter.rows_left else None
+            keeps_last = self._constants and self.cutter.rows_left and not self._workers.background
+            last = self.cutter.take_last() if keeps_last else None
             with contextlib.suppress(_Refused):
                 super().run()
                 if last is not None:
@@ -112,8 +117,12 @@ class DefaultCrew(executor.Crew):
     def _run_block(self, where: Where) -> Block:
         """Run rows in this process. `where` has the numbers of the job's points."""
         job = dataclasses.replace(self.job, threads=1)  # Python holds the interpreter's lock
+        tick, look = None if self.tick is None else self._report, None
+        if self._workers.background:
+            self._workers.background.has_run_here = True
+            look = interrupt.look_at(job.token, job.model.name)  # Ctrl-C does not reach this thread
         with self._warning_once():
-            block = run_rectangle(job, where, None if self.tick is None else self._report)
+            block = interrupt.run(lambda: run_rectangle(job, where, tick), look)
         self._workers.has_failed_here |= bool(block.failures)
         return block
 
@@ -156,6 +165,8 @@ class DefaultCrew(executor.Crew):
             if overhead > OVERHEAD_MAX * gain:
                 return False
             self._workers.start()
+            if self._workers.background:  # newer requests would otherwise end each pool before it is ready
+                self._workers.submit(bool).result()
         except (code_transfer.CannotSend, OSError, RuntimeError):  # or the system has no semaphores
             return False
         self.cutter.least_seconds = max(executor.LEAST_SECONDS, overhead / OVERHEAD_MAX)
@@ -181,7 +192,7 @@ class DefaultCrew(executor.Crew):
         if error is not None or "refused" in future.result():
             self._refuse()
         failures = future.result().get("block", {}).get("failures")
-        if failures and not self._workers.has_failed_here:
+        if failures and not self._workers.has_failed_here and not self._workers.background:
             point, rep, *_ = failures[0]
             p0 = self.flying[future][0]
             self._expect_failure(int(self.points[p0 + point - self.points[p0]]), rep)
@@ -196,6 +207,12 @@ class DefaultCrew(executor.Crew):
         if not block.failures:
             self._keep(block)
             self._refuse()
+
+    def _leave(self) -> None:
+        is_busy = bool(self._workers.background and wait(self.flying, GRACE_SECONDS).not_done)
+        super()._leave()
+        if is_busy:
+            self._workers.kill()
 
     def _refuse(self) -> None:
         """Give up the workers and their unfinished tasks."""

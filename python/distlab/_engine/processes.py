@@ -9,13 +9,15 @@ shut down the executor that the user got from it.
 from __future__ import annotations
 
 import contextlib
+import contextvars
+import dataclasses
 import functools
 import importlib
 import os
 import signal
 import sys
 import threading
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from concurrent.futures import BrokenExecutor, Future
 from typing import TYPE_CHECKING, NamedTuple, Self, TypeVar
 
@@ -51,7 +53,28 @@ def may_start() -> bool:
 
 def must_start() -> bool:
     """Whether a call is to use processes however little work it has."""
-    return os.environ.get(CHOICE) == "always"
+    return os.environ.get(CHOICE) == "always" or background.get() is not None
+
+
+@dataclasses.dataclass
+class Background:
+    """Calls that run beside the cells of a notebook. They leave the user's code to workers if they can."""
+
+    has_run_here: bool = False  # whether some of that code had to run in this process
+
+
+background: contextvars.ContextVar[Background | None] = contextvars.ContextVar("background", default=None)
+
+
+@contextlib.contextmanager
+def in_background() -> Iterator[Background]:
+    """Mark the calls that this thread makes within the block. A browser has no background."""
+    calls = Background()
+    before = background.set(None if browser.ACTIVE else calls)
+    try:
+        yield calls
+    finally:
+        background.reset(before)
 
 
 # The worker
@@ -248,4 +271,9 @@ class OptionalWorkers(Workers):
         has_cores = count > 1 or must_start()
         # Workers know a registered model only if they import the script, which then needs a guard.
         self.is_refused = with_program or not has_cores or not may_start()
+        self.background = background.get()
         self.has_failed_here = False  # then failures in workers are believed
+
+    def __exit__(self, kind: type[BaseException] | None, error: BaseException | None, _: object) -> None:
+        is_given_up = self.background is not None and isinstance(error, _core.Cancelled)
+        super().__exit__(None if is_given_up else kind, error, _)  # its crew has ended any busy workers

@@ -18,6 +18,7 @@ from distlab._inputs.literal import literal
 from distlab._live import listing
 from distlab._live.spec import settings
 from distlab._studies.explore.latest import Latest
+from pasting import run_pasted
 
 pytest.importorskip("anywidget", reason="optional: needs anywidget")
 pytest.importorskip("quickjs", reason="optional: needs quickjs")  # its import starts a thread that stays
@@ -227,7 +228,8 @@ def test_the_panel_gets_the_numbers_of_a_sweep_and_of_the_kept_one(explore):
     want = dl.sweep(e.model, arrival_rate=[80, 20], **{"db.workers": [1, 4]}, seed=5, **given)
     found = [[float(row[0]["mean"]) for row in shown["rows"][curve]] for curve in ("kept", "now")]
     assert found == want["db.utilisation"].tolist() and shown["state"]["turn"] == 7
-    assert again(shown["code"])["db.utilisation"].tolist() == found[1]
+    exec(shown["code"], pasted := {})
+    assert [pasted[curve]["db.utilisation"].tolist() for curve in ("kept", "now")] == found
     assert "arrival_rate" in moved(e, set={"arrival_rate": "fast"})["error"]
 
 
@@ -295,7 +297,7 @@ def test_a_model_without_an_axis_has_numbers_only(explore):
 
 
 def again(line):
-    return eval(line, {"dl": dl, "np": np})
+    return eval(line, {"dl": dl})
 
 
 @pytest.mark.parametrize("name", NAMES)
@@ -310,6 +312,8 @@ def test_the_line_makes_what_is_seen(name, explore):
             assert type(seen) is type(made)
             np.testing.assert_equal(seen.array.tolist(), made.array.tolist())
             assert seen.model is made.model
+        pasted = run_pasted(e._last.line)  # the code below the panel and its twin
+        np.testing.assert_equal(seen.array.tolist(), pasted.array.tolist())
 
 
 def test_the_line_holds_every_kind_of_value(explore):
@@ -422,7 +426,8 @@ def test_what_stays_on_a_page_without_a_kernel(explore):
     e = explore("queueing.station", **FAST)
     assert e.result.points == 4
     bundle = e._last.bundle()
-    assert bundle["image/png"] in bundle["text/html"].replace("\n", "") and e.code() == bundle["text/plain"]
+    assert bundle["image/png"] in bundle["text/html"].replace("\n", "")
+    assert run_pasted(bundle["text/plain"]).array.tobytes() == e.result.array.tobytes()
     assert f'id="{e._mark}"' in bundle["text/html"] and f"#{e._mark}," in e.box.about
     assert e.set(y="wait").wait(20)
     svg = base64.b64decode(re.search(r'svg\+xml;base64,([^"]+)', e._last.bundle()["text/html"])[1]).decode()

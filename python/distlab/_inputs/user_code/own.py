@@ -102,6 +102,18 @@ class OwnModel(ModelWithValues):
             edits += [f"{name}={label}" for label, value in values.items() if identify(value) != marks[label]]
         return edits
 
+    def with_present_code(self) -> OwnModel:
+        """A model for the code as it is now, which must still have the same parameters and results."""
+        model = self.redefined(self.definition)
+        model._code = code = copy.copy(self._need_code())  # without the rows that it has kept
+        model.reference = self.reference
+        model.digests["code"] = list_code(code.reached)
+        for name, values in model.objects.items():
+            model.digests["labels"].setdefault(name, {}).update(
+                {label: identify(value) for label, value in values.items()}
+            )
+        return model
+
     def header(self) -> JsonObject:
         """What a file must store to make this model again."""
         return {"format": FORMAT, "own": {"definition": self.definition, "digests": self.collect_digests()}}

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 from collections import deque
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any, NamedTuple
@@ -11,8 +12,12 @@ from distlab._engine.sweep import sweep
 from distlab._inputs import lengths
 from distlab._inputs.call import resolve
 from distlab._inputs.design import Axis
+from distlab._inputs.literal import literal
 from distlab._inputs.mechanisms import revise_names
+from distlab._inputs.user_code.own import OwnModel
+from distlab._outputs.block import policies_of
 from distlab._studies.explore import views
+from distlab._studies.explore.edits import Edits, join_names
 
 if TYPE_CHECKING:
     from distlab._base.aliases import JsonObject
@@ -30,6 +35,11 @@ class Along(NamedTuple):
     name: str
     values: Any
     code: str
+
+    def without_numpy(self) -> Along:
+        """Return the same axis with code that needs no import."""
+        listed = self.code.startswith("np.") and f"[{', '.join(map(literal, self.values))}]"
+        return self._replace(code=listed or self.code)
 
 
 class Setting(NamedTuple):
@@ -102,6 +112,11 @@ class Request(NamedTuple):
         """Return the Python call that reproduces these numbers. `mask` adds ``errors="mask"``."""
         return self._without_hidden()._write_line(mask)
 
+    def for_kept(self) -> Request:
+        """Return the request for the kept curve."""
+        assert self.kept is not None
+        return self._replace(**self.kept._asdict())
+
     def _without_hidden(self) -> Request:
         """Return the request without the values of hidden controls, on which a call would act."""
         if not self.model.built_in:
@@ -145,18 +160,56 @@ class Answer(NamedTuple):
     sweeps: dict[str, Sweep]
     remark: str
 
+    def with_remark(self, sentence: str) -> Answer:
+        """Return the answer with this sentence before its remark."""
+        return self._replace(remark=f"{sentence} {self.remark}".strip())
+
     @property
-    def line(self) -> str:
-        """The call that gives the same numbers."""
-        return self.request.line(bool(self.sweeps["now"].failures))
+    def script(self) -> str:
+        """The code that gives the same numbers in an empty kernel, with the kept curve."""
+        code = self.request.line(bool(self.sweeps["now"].failures))
+        if "kept" in self.sweeps:
+            kept = self.request.for_kept().line(bool(self.sweeps["kept"].failures))
+            plot = f'dl.plot({{"now": now, "kept": kept}}, y={literal(self.request.state["y"])})'
+            code = f"now = {code}\nkept = {kept}\n{plot}"
+        return self.request.subject.with_imports(code)
 
 
 class Sweeps:
-    """Runs requests, and remembers the last few."""
+    """Runs requests, and remembers the last few. All of them are of one version of the user's code."""
 
-    def __init__(self, threads: int | None) -> None:
+    def __init__(self, model: Model, threads: int | None) -> None:
         self._threads = threads
         self._known: deque[tuple[object, Sweep, str]] = deque(maxlen=SWEEPS_KEPT)
+        self._renewed: OwnModel | None = None  # the model of a function or cluster after an edit
+        code = model.own_code if isinstance(model, OwnModel) else None
+        self.edits = Edits(code.list_changed_by_runs() if code else frozenset())
+        self._watch_own_code(model)
+        self.unshown_edits: set[str] = set()  # those that it follows, but that no result on screen has yet
+
+    def list_edits(self) -> list[str]:
+        """Return the names of what has been edited since the last result was shown."""
+        return sorted(self.unshown_edits.union(self.edits.find()))
+
+    def _watch_own_code(self, model: Model) -> None:
+        if isinstance(model, OwnModel) and model.own_code:
+            objects = (value for values in model.objects.values() for value in values.values())
+            self.edits.watch([model.own_code.reached, *objects])
+
+    def _watch_policies(self, model: Model, params: dict[str, Any], axes: list[Axis]) -> None:
+        with contextlib.suppress(TypeError, ValueError, KeyError):  # the sweep reports the mistake
+            plan = resolve(model, params, axes, check=False)
+            policies, _ = policies_of(plan.model, plan.rows.reshape(-1), plan.pool)
+            self.edits.watch(policy.code for _, policy in policies or () if not policy.compiled)
+
+    def follow_edits(self, model: Model) -> list[str]:
+        """Forget the sweeps of older code, and return the names of what has been edited."""
+        if names := self.edits.find(accept=True):
+            self.unshown_edits = self.unshown_edits.union(names)
+            self._known.clear()
+            if isinstance(model, OwnModel):
+                self._renewed = (self._renewed or model).with_present_code()
+        return names
 
     def run_request(
         self,
@@ -179,9 +232,12 @@ class Sweeps:
         if Setting(params, request.auto_lengths).derive_lengths(request.model, axes):
             # A call that states every parameter derives nothing, so make the one that the panel shows.
             params, axes = request._without_hidden().sweep_arguments
-        params |= {"reps": request.reps, "seed": request.seed, "threads": self._threads}
+        model = self._renewed or request.model
         with notices.recording(silent=True):
-            result = sweep(request.model, *axes, errors="mask", progress=progress, token=token, **params)
+            self._watch_policies(model, params, axes)
+            self._watch_own_code(model)
+            params |= {"reps": request.reps, "seed": request.seed, "threads": self._threads}
+            result = sweep(model, *axes, errors="mask", progress=progress, token=token, **params)
         if len({failure["point"] for failure in result.failures}) == result.points:
             raise ValueError(result.failures[0]["text"])
         self._known.append((key, result, views.remarks(result)))
@@ -190,14 +246,26 @@ class Sweeps:
     def answer(
         self, request: Request, token: Token, progress: Callable[[int, int], None], *, with_own: bool
     ) -> Answer:
-        """Run all sweeps of a request.
+        """Run all sweeps of a request with the present code, and once more if that changes meanwhile."""
+        self.follow_edits(request.model)
+        for _ in range(2):
+            answer = self._run_all(request, token, progress, with_own)
+            if not (edited_meanwhile := self.follow_edits(request.model)):
+                break
+        if edited_meanwhile:
+            return answer.with_remark(f"{join_names(edited_meanwhile)} changed during the runs.")
+        if edited := sorted(self.unshown_edits):
+            return answer.with_remark(f"{join_names(edited)} changed, so all was run again.")
+        return answer
 
-        An error in the main one is raised; one in the others becomes a remark.
-        """
+    def _run_all(
+        self, request: Request, token: Token, progress: Callable[[int, int], None], with_own: bool
+    ) -> Answer:
+        """An error in the main sweep is raised; one in the others becomes a remark."""
         now, remark = self.run_request(request, token, progress)
         sweeps, others = {"now": now}, []
         if request.along and request.kept is not None:
-            others.append(("kept", "In the kept curve", request._replace(**request.kept._asdict())))
+            others.append(("kept", "In the kept curve", request.for_kept()))
         if request.along and with_own:
             others.append(("own", "At this setting", request._replace(along=None)))
         for name, where, other in others:

@@ -133,6 +133,7 @@ class Live(Explorer):
 
     def run(self, places: list[int]) -> Sweep:
         """The sweep with the sliders at these positions. ValueError if a point cannot be run."""
+        self._sweeps.follow_edits(self.model)
         result, _ = self._sweeps.run_request(self._request()._replace(params=self._setting(places)))
         if result.failures:
             raise ValueError(result.failures[0]["text"])

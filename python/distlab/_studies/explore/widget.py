@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
+from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
 import traitlets
 
+from distlab._base import browser
 from distlab._diagnostics import unused
 from distlab._live import parts
 from distlab._markup import look
@@ -16,6 +19,7 @@ from distlab._stage.linked import LinkedView
 from distlab._stage.widget import Answering
 from distlab._studies.explore import views
 from distlab._studies.explore.answers import Answer, Setting
+from distlab._studies.explore.edits import explain_outdated
 
 if TYPE_CHECKING:
     from distlab._base.aliases import JsonObject
@@ -62,7 +66,7 @@ def _numbers(answer: Answer) -> JsonObject:
         "lengths": {name: str(value) for name, value in derived.items()},
         "notes": notes,
         "remark": answer.remark,
-        "code": answer.line,
+        "code": answer.script,
     }
 
 
@@ -84,12 +88,37 @@ class PanelWidget(Answering):
             self._of_run, about=json.dumps(about), shown=json.dumps({"state": explorer._state()})
         )
         self._explorer = explorer
+        self._curves: dict[str, tuple[Sweep, int]] = {}  # on screen, each with the state that brought it
         self._view: tuple[Sweep, LinkedView] | None = None
 
     def show(self, state: JsonObject, answer: Answer | None, error: str | None) -> None:
         """Move the panel's controls to this state, and give it the answer or the error."""
         payload = _numbers(answer) if answer and error is None else {"error": error}
-        self.progress, self.shown = "", json.dumps(payload | {"state": state})
+        with self.hold_sync():
+            self.advance()
+            if answer and error is None:
+                since = {id(sweep): number for sweep, number in self._curves.values()}
+                sweeps = answer.sweeps.items()
+                self._curves = {name: (one, since.get(id(one), self.state_number)) for name, one in sweeps}
+                payload["since"] = {name: number for name, (_, number) in self._curves.items()}
+            self.progress = ""
+            self.shown = json.dumps(payload | {"state": state})
+
+    @contextlib.contextmanager
+    def simulating(self, seconds: float) -> Iterator[None]:
+        """Say that a block simulates once it has taken this long, even if none of its runs has ended."""
+        self.progress = ""
+
+        def tell() -> None:
+            self.progress = self.progress or "Simulating …"
+
+        timer = browser.Timer(seconds, tell)
+        timer.start()
+        try:
+            yield
+        finally:
+            timer.cancel()
+            timer.join()
 
     def _simulate(self, _widget: object, request: JsonObject, _buffers: object) -> None:
         if "id" in request:
@@ -98,11 +127,12 @@ class PanelWidget(Answering):
             self._explorer._follow(request)
 
     def _of_run(self, request: JsonObject) -> tuple[JsonObject, list[bytes]]:
-        with self._explorer._lock:
-            answer = self._explorer._answer
-            curve = request["run"]["curve"]
-        if answer is None or curve not in answer.sweeps:
+        run = request["run"]
+        sweep, since = self._curves.get(run["curve"], (None, 0))
+        if sweep is None or run.get("since", since) != since:
             raise ValueError("This curve is no longer shown.")
-        if self._view is None or self._view[0] is not answer.sweeps[curve]:
-            self._view = answer.sweeps[curve], LinkedView(answer.sweeps[curve])
+        if names := self._explorer._sweeps.list_edits():
+            raise ValueError(explain_outdated(names))
+        if self._view is None or self._view[0] is not sweep:
+            self._view = sweep, LinkedView(sweep)
         return self._view[1]._answer(request)

@@ -1,0 +1,171 @@
+"""An explorer of the user's code shows one version of it, and runs it apart from the notebook's cells."""
+
+import contextlib
+import json
+import os
+import random
+import sys
+import time
+import types
+
+import numpy as np
+import pytest
+
+import distlab as dl
+from walking import SEEDS
+
+pytest.importorskip("anywidget", reason="optional: needs anywidget")
+pytestmark = pytest.mark.tier(3)
+
+CELL = """
+import os, random as module, time
+import numpy as np
+import distlab as dl
+
+FACTOR = 1
+
+def price(load):
+    return load
+
+def shop(random, load=1.0, size=1):
+    return {"cost": FACTOR * price(load) * size + random.random()}
+
+def patient(attempt):
+    return 0.001 if attempt < FACTOR + price(1) else None
+
+class Echo(dl.Node):
+    async def on_echo(self, message):
+        await self.sleep(0.001 * FACTOR * price(self.params.size))
+        self.reply(message, "echo_ok", echo=message["echo"])
+
+cluster = dl.Cluster([Echo], workload="echo", size=1, duration=0.2)
+
+def noisy(load=1.0, size=1):
+    while size == 3:
+        time.sleep(0.01)
+    if size == 4:
+        print("about to fail")
+        raise ZeroDivisionError("my own mistake")
+    time.sleep(0.02)
+    return {"cost": module.random() + np.random.random(), "process": os.getpid()}
+
+def tied(load=1.0, size=1):
+    return globals()["noisy"](load, size)
+"""
+SMALL = {"load": (1, 5), "x": "load", "reps": 2, "points": 3, "threads": 1}
+GRAPH = {"error_probability": 0.5, "jobs": 100, "y": "goodput"}
+# The call, the slider with its values, and the same as a plain sweep.
+KINDS = {
+    "function": lambda cell: (cell.shop, "size", {"x": "load", "load": [1, 2], "y": "cost"}),
+    "policy": lambda cell: (
+        "services.graph", "workers", GRAPH | {"x": "arrival_rate", "arrival_rate": [5, 9], "retry": cell.patient}
+    ),
+    "nodes": lambda cell: (cell.cluster, "size", {"x": "clients", "clients": [1, 2], "y": "latency_mean"}),
+}  # fmt: skip
+EDITS = ["FACTOR = 1", "FACTOR = 2", "def price(load): return load", "def price(load): return 3 * load"]
+
+
+@pytest.fixture
+def cell(monkeypatch):
+    """The globals of a notebook, on a machine that may start processes."""
+    monkeypatch.delenv("DISTLAB_PROCESSES")
+    module = types.ModuleType("__main__")
+    monkeypatch.setitem(sys.modules, "__main__", module)
+    exec(CELL, vars(module))
+    return module
+
+
+@contextlib.contextmanager
+def exploring(cell, model, **settings):
+    """An explorer that a cell has made."""
+    explorer = eval("dl.explore(_model, **_given)", vars(cell), {"_model": model, "_given": settings})
+    explorer.runs.delay = 0.01
+    try:
+        yield explorer
+    finally:
+        explorer.close()
+        assert explorer.wait(20)
+
+
+def send(explorer, **message):
+    explorer.box._simulate(None, message if "stop" in message else {"turn": 1, "changes": message}, [])
+
+
+def shown(explorer):
+    assert explorer.wait(60)
+    return json.loads(explorer.box.shown)
+
+
+@pytest.mark.may_warn("flat_axis", "own_code")
+@pytest.mark.parametrize("seed", SEEDS)
+@pytest.mark.parametrize("kind", KINDS)
+def test_a_walk_of_changes_and_edits_sees_one_version_of_the_code(cell, kind, seed):
+    rng = random.Random(seed)
+    model, slider, given = KINDS[kind](cell)
+    plain = {name: value for name, value in given.items() if name not in ("x", "y")}
+    with exploring(cell, model, **given, **{slider: [1, 2]}, reps=2, threads=1) as explorer:
+        moves = [
+            lambda: exec(rng.choice(EDITS), vars(cell)),
+            lambda: send(explorer, set={slider: rng.choice("01")}),
+            lambda: send(explorer, kept=rng.choice([{}, {}, None])),
+            lambda: send(explorer, stop=True),
+            lambda: time.sleep(rng.uniform(0, 0.05)),
+        ]
+        for _ in range(15):
+            for move in rng.choices(moves, [3, 3, 2, 1, 2], k=rng.randint(1, 4)):
+                move()
+            result, panel = explorer.result, shown(explorer)
+            if "error" in panel:  # it was stopped, and the last result is of the same setting
+                send(explorer)
+                panel = shown(explorer)
+            again = dict(vars(cell))
+            exec(panel["code"].replace("dl.plot(", "(").replace(", y=", ", "), again)
+            for curve, rows in panel["rows"].items():
+                if curve != "own":
+                    value = 1 + int(panel["state"]["set" if curve == "now" else "kept"][slider])
+                    fresh = dl.sweep(model, **plain, **{slider: value}, reps=2, executor="threads")
+                    means = fresh.mean(given["y"]).tolist()
+                    assert [float(row[0]["mean"]) for row in rows] == means
+                    assert curve == "kept" or result.mean(given["y"]).tolist() == means
+                    assert "kept" not in again or again[curve].mean(given["y"]).tolist() == means
+
+
+def test_an_edit_is_named_and_a_new_definition_is_not_passed_off(cell):
+    with exploring(cell, cell.shop, size=[1, 2], **SMALL) as explorer:
+        first = explorer.result
+        assert explorer.result is first
+        exec(EDITS[3], vars(cell))
+        assert explorer.result is not first and "price changed" in explorer.status.value
+        assert explorer.result.model.list_edits() == []
+        exec("def shop(random, load=1.0, size=1): return {'cost': 0}", vars(cell))
+        for read in (explorer.code, lambda: explorer.result):
+            with pytest.warns(dl.DistlabWarning, match="shop was defined again"):
+                read()
+
+
+@pytest.mark.parametrize("name", ["noisy", "tied"])
+def test_cells_keep_their_random_numbers_and_any_run_stops(cell, name, capsys):
+    """`tied` reads its globals by name, so no worker may run it."""
+    with exploring(cell, getattr(cell, name), size=[1, 2, 3, 4], **SMALL) as explorer:
+        processes = set(explorer.result.array["process"][1:].flat)
+        assert (os.getpid() in processes) == ("No other process" in explorer.status.value) == (name == "tied")
+        explorer.set(size=2)
+        random.seed(7)
+        np.random.seed(7)
+        drawn = [(random.random(), np.random.random())]
+        while not explorer.wait(0.005):
+            drawn.append((random.random(), np.random.random()))
+        generators = random.Random(7), np.random.RandomState(7)
+        assert drawn == [(generators[0].random(), generators[1].random()) for _ in drawn]
+
+        for end in ({"stop": True}, {"set": {"size": "0"}}):
+            send(explorer, set={"size": "2"})
+            assert not explorer.wait(1.5) and explorer.box.progress.startswith("Simulating")
+            send(explorer, **end)
+            assert shown(explorer).get("error") == ("Stopped." if "stop" in end else None)
+        for process in processes - {os.getpid()}:
+            with pytest.raises(ProcessLookupError):
+                os.kill(int(process), 0)
+        with pytest.raises(ValueError, match="ZeroDivisionError: my own mistake"):
+            _ = explorer.set(size=4).result
+        assert "about to fail" in capsys.readouterr().out
