@@ -1,9 +1,12 @@
 /* The page of a card: one set of controls for the scene, the sweep and the task. */
 
 import { chart, legend } from "../../python/distlab/_live/chart.js";
-import { goalsRequest, openCore, Replaced, sweepRequest, table } from "../../python/distlab/_live/core.js";
+import { goalsRequest, openCore, Stopped, sweepRequest, table } from "../../python/distlab/_live/core.js";
+import { Current, keyOfInputs } from "../../python/distlab/_live/current.js";
 import { goalVerdict, jointVerdict } from "../../python/distlab/_live/goals.js";
-import { pythonLine, scaled } from "../../python/distlab/_live/results.js";
+import { pythonCell } from "../../python/distlab/_live/literal.js";
+import { forPython, pythonLine, scaled } from "../../python/distlab/_live/results.js";
+import { countClicksOnce } from "../../python/distlab/_stage/player/input.js";
 import { keepInAddress } from "../../python/distlab/_stage/player/page.js";
 import { begin, find, openStage } from "./stage.js";
 import { goalLine } from "./verdict.js";
@@ -26,17 +29,6 @@ import { goalLine } from "./verdict.js";
 /** The minimum width of a chart, in pixels. */
 const CHART_WIDTH_MIN = 200;
 
-/**
- * Update the link to the playground, so that it opens the curve with these parameters.
- * @param {Record<string, string>} set
- */
-function leadToPlayground(set) {
-  const link = /** @type {HTMLAnchorElement} */ (find('.onward a[href*="playground/"]'));
-  const state = new URLSearchParams(link.hash.slice(1));
-  for (const [name, text] of Object.entries(set)) state.set(`.${name}`, text);
-  link.hash = String(state);
-}
-
 class Card {
   /** @type {Estimate[][] | undefined} for each point of the sweep, a cell for each goal */
   rows = undefined;
@@ -45,7 +37,9 @@ class Card {
    * @type {Estimate[] | undefined}
    */
   measured = undefined;
-  choice = "";
+  /** The key of the choice whose sweep was asked for last. */
+  asked = "";
+  isGrading = false;
   /** @type {IntersectionObserver | undefined} */
   watcher = undefined;
 
@@ -59,10 +53,22 @@ class Card {
     /** @type {Task} */
     this.task = JSON.parse(find("#task").textContent ?? "");
     this.form = /** @type {HTMLFormElement} */ (find("form"));
+    this.onward = /** @type {HTMLAnchorElement} */ (find('.onward a[href*="playground/"]'));
+    this.usualLink = this.onward.hash.slice(1);
+    const currentOf = (/** @type {(isCurrent: boolean) => void} */ mark) =>
+      new Current(this.form, () => this.chosen(), mark);
+    this.scene = currentOf((isCurrent) => find(".scene").toggleAttribute("inert", !isCurrent));
+    this.verdict = currentOf((isCurrent) => isCurrent || this.say(""));
+    this.curves = currentOf((isCurrent) => {
+      find(".charts").ariaBusy = String(!isCurrent);
+      find(".python").hidden = !isCurrent;
+    });
+    countClicksOnce(this.form);
     this.form.addEventListener("change", () => this.choose());
     this.form.addEventListener("submit", (event) => {
       event.preventDefault();
-      this.grade();
+      if (this.isGrading) this.stopGrading("Stopped.");
+      else this.grade();
     });
     find(".watch").addEventListener("click", () => {
       player.$(".card").focus({ preventScroll: true });
@@ -121,69 +127,105 @@ class Card {
       const usual = payload.controls.find(({ name }) => name === input.name)?.usual;
       input.checked = input.value === (changes.chosen[input.name] ?? usual);
     }
+    this.scene.accept(keyOfInputs(this.chosen()));
     return this.sweep();
   }
 
   /**
-   * The rows of a sweep; undefined after an error, or if the choice has changed meanwhile.
-   * @param {"sweep" | "verdict"} asker
+   * Point the link to the playground at the curve with these parameters.
    * @param {Setting} setting
    */
-  async simulate(asker, setting) {
-    const [columns, { choice }] = [this.task.goals.map(({ column }) => column), this];
-    try {
-      const core = await this.core;
-      if (!core) throw new Error("This browser cannot run the core.");
-      const request =
-        asker === "verdict" ? goalsRequest(setting, this.task.goals) : sweepRequest(setting, columns);
-      const answer = await core.ask(asker, "sweep", request, columns.length);
-      return choice === this.choice ? table(answer, columns) : undefined;
-    } catch (error) {
-      if (!(error instanceof Replaced)) this.say(`This could not be simulated: ${Object(error).message}`);
-      return undefined;
-    }
+  leadToPlayground({ set, x = "", xs = [] }) {
+    const state = new URLSearchParams(this.usualLink);
+    const marked = { ...set, [x]: xs[this.task.x.at.indexOf(this.here())] };
+    for (const [name, text] of Object.entries(marked)) state.set(`.${name}`, text);
+    this.onward.hash = String(state);
   }
 
-  /**
-   * The defaults that a call in Python must state to repeat this sweep.
-   * @param {Setting} setting
-   */
-  async listStated(setting) {
+  async loadedCore() {
     const core = await this.core;
-    const answer = await core?.ask("sweep", "unused", sweepRequest(setting, [])).catch(() => undefined);
-    return answer?.stated ?? {};
+    if (!core) throw new Error("This browser cannot run the core.");
+    return core;
+  }
+
+  /** @param {Error} error */
+  sayError({ message }) {
+    this.say(`This could not be simulated: ${message}`);
   }
 
   async sweep() {
-    const choice = JSON.stringify(this.chosen());
-    if (choice === this.choice) return;
-    Object.assign(this, { choice, measured: undefined });
-    this.say("");
-    find(".charts").ariaBusy = "true";
+    const key = keyOfInputs(this.chosen());
+    if (key === this.asked) return;
+    this.asked = key;
+    this.stopGrading("");
+    this.curves.clear();
     const setting = { ...this.task.sweep, set: this.parameters() };
-    const { x = "", xs = [] } = setting;
-    leadToPlayground({ ...setting.set, [x]: xs[this.task.x.at.indexOf(this.here())] });
-    const rows = await this.simulate("sweep", setting);
-    if (!rows) return;
-    const stated = await this.listStated(setting);
-    if (choice !== this.choice) return;
-    leadToPlayground(stated);
-    this.rows = rows;
-    find(".python").textContent = pythonLine({ ...setting, set: { ...setting.set, ...stated } });
-    find(".charts").ariaBusy = "false";
+    const columns = this.task.goals.map(({ column }) => column);
+    this.leadToPlayground(setting);
+    const simulate = async () => {
+      const core = await this.loadedCore();
+      const answer = await core.ask("sweep", "sweep", sweepRequest(setting, columns), columns.length);
+      const survey = await core.ask({}, "unused", sweepRequest(setting, []));
+      return { rows: table(answer, columns), stated: forPython(setting, survey) };
+    };
+    await this.curves.run(
+      simulate,
+      ({ rows, stated }) => {
+        this.rows = rows;
+        this.leadToPlayground(stated);
+        find(".python").textContent = pythonCell(pythonLine(stated));
+      },
+      (error) => {
+        this.rows = undefined;
+        for (const place of [...find(".charts").children, find(".dl-legend"), find(".python")])
+          place.replaceChildren();
+        this.sayError(error);
+      },
+    );
     this.draw();
+  }
+
+  /** @param {boolean} isGrading */
+  offerStop(isGrading) {
+    this.isGrading = isGrading;
+    find(".dl-button").textContent = isGrading ? "Stop" : "Check my answer";
+  }
+
+  /** @param {string} words what replaces the verdict */
+  stopGrading(words) {
+    this.measured = undefined;
+    this.verdict.clear();
+    this.offerStop(false);
+    this.say(words);
+    this.core.then((core) => core?.cancel(new Stopped(), "verdict")).catch(() => undefined);
   }
 
   async grade() {
     const { goals, grading, sweep } = this.task;
     const setting = { model: sweep.model, set: this.parameters(), seed: grading.seed };
-    for (const reps of grading.reps) {
-      this.say(reps === grading.reps[0] ? "Simulating…" : `This is close. Simulating ${reps} runs…`);
-      const rows = await this.simulate("verdict", { ...setting, reps });
-      if (!rows) return;
-      const verdict = jointVerdict(goals.map((goal, k) => goalVerdict(rows[0][k], goal)));
-      if (verdict !== "undecided" || reps === grading.reps.at(-1)) return this.conclude(rows[0], reps);
-    }
+    const columns = goals.map(({ column }) => column);
+    this.say("Simulating…");
+    this.offerStop(true);
+    const simulate = async () => {
+      const core = await this.loadedCore();
+      for (let k = 0; ; k++) {
+        if (!this.isGrading) throw new Stopped();
+        const reps = grading.reps[k];
+        if (k > 0) this.say(`This is close. Simulating ${reps} runs…`);
+        const request = goalsRequest({ ...setting, reps }, goals);
+        const [measured] = table(await core.ask("verdict", "sweep", request, columns.length), columns);
+        const verdict = jointVerdict(goals.map((goal, c) => goalVerdict(measured[c], goal)));
+        if (verdict !== "undecided" || k === grading.reps.length - 1) return { measured, reps };
+      }
+    };
+    await this.verdict.run(
+      simulate,
+      ({ measured, reps }) => this.conclude(measured, reps),
+      (error) => {
+        this.offerStop(false);
+        this.sayError(error);
+      },
+    );
   }
 
   /**
@@ -193,6 +235,7 @@ class Card {
   conclude(measured, reps) {
     const { goals, why } = this.task;
     this.measured = measured;
+    this.offerStop(false);
     const verdicts = goals.map((goal, k) => goalVerdict(measured[k], goal));
     const missed = verdicts.filter((verdict) => verdict === "fails").length;
     const which = goals.length === 1 ? "the goal is" : missed > 1 ? "both goals are" : "one goal is";
@@ -220,7 +263,7 @@ class Card {
 
   draw() {
     const { task, rows, measured } = this;
-    if (!rows || find(".charts").ariaBusy === "true") return;
+    if (!rows || !this.curves.holds()) return;
     const here = this.here();
     const all = task.goals.flatMap(({ label, factor, sign, limit, extreme }, k) => {
       const points = task.x.at.map((x, i) => ({ x, ...scaled(rows[i][k], factor) }));
@@ -236,7 +279,7 @@ class Card {
         width: Math.max(place.clientWidth, CHART_WIDTH_MIN),
         height: place.clientHeight,
       });
-      return extreme ? points.map(({ x, mean, theory }) => ({ x, mean, theory })) : points;
+      return extreme ? points.map((point) => ({ ...point, low: NaN, high: NaN })) : points;
     });
     find(".dl-legend").innerHTML = legend([{ name: "simulated", points: all }]);
   }

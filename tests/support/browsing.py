@@ -16,8 +16,7 @@ FLAGS = [
 ]  # fmt: skip
 
 
-@pytest.fixture(scope="module")
-def driver():
+def start_chromium():
     pytest.importorskip("selenium", reason="optional: selenium is not installed")
     from selenium import webdriver
     from selenium.webdriver.chrome.service import Service
@@ -31,9 +30,13 @@ def driver():
     for flag in FLAGS:
         options.add_argument(f"--{flag}")
     options.set_capability("goog:loggingPrefs", {"browser": "ALL"})
-    driver = webdriver.Chrome(service=Service(helper), options=options)
-    yield driver
-    driver.quit()
+    return webdriver.Chrome(service=Service(helper), options=options)
+
+
+@pytest.fixture(scope="module")
+def driver():
+    with start_chromium() as browser:
+        yield browser
 
 
 @pytest.fixture(scope="module")

@@ -1,6 +1,6 @@
 /* The x axis of a panel's curve: the menu of parameters, the input boxes for its range, and its values. */
 
-import { axisValues, fromBox, rounded, toBox } from "./numbers.js";
+import { axisValues, fromBox, readNumber, rounded, toBox } from "./numbers.js";
 import { numberOfCell, partAxes, withCell } from "./topology.js";
 import { fillMenu } from "./views.js";
 
@@ -24,9 +24,9 @@ export class AxisMenu {
     this.menu.addEventListener("change", () => {
       this.missing = undefined;
       this.spread(this.typicalValues(this.field));
-      panel.changed();
+      panel.edited();
     });
-    for (const box of this.boxes) box.addEventListener("change", () => this.newEnds());
+    for (const box of this.boxes) box.addEventListener("change", () => panel.edited());
   }
 
   /** @returns {EntryAxis[]} The parameters that can be the axis. */
@@ -92,16 +92,18 @@ export class AxisMenu {
     for (const [k, box] of this.boxes.entries()) box.value = toBox(this.ends[k], this.field?.factor ?? 1);
   }
 
-  /** Recompute the axis values after the reader has typed a new end. */
-  newEnds() {
-    const { field, ends, panel } = this;
+  /** Recompute the axis values if the reader has typed a new end. Throws if the ends are no range. */
+  readEnds() {
+    const { field, ends } = this;
     const [low, high] = this.boxes.map(({ value }, k) =>
-      value === toBox(ends[k], field.factor) ? ends[k] : fromBox(value, field.factor),
+      value === toBox(ends[k], field.factor)
+        ? ends[k]
+        : fromBox(readNumber(value, k ? "To" : "From"), field.factor),
     );
+    if (low === ends[0] && high === ends[1]) return;
     if (!(low < high && Number.isFinite(high - low)))
-      return panel.say("The axis runs from a smaller to a larger number.", true);
+      throw new Error("The axis runs from a smaller to a larger number.");
     this.xs = this.between(field, low, high);
-    panel.changed();
   }
 
   /**

@@ -312,13 +312,33 @@ const asDrawn = (spec) => ({
 export const chartPlaces = (spec) => placesIn(spec, chartFrame(asDrawn(spec)));
 
 /**
- * Draw a cross on each point that has failures.
+ * Draw a ring around each point that has failures, or a cross if it has no value, as Python's plots do.
  * @type {(spec: ChartSpec, frame: ChartFrame) => string}
  */
 function failureMarks(spec, frame) {
-  const failedPlaces = placesIn(spec, frame).filter(({ point }) => point.note);
-  const path = failedPlaces.map(({ left, top }) => `M${left - 4} ${top - 4}l8 8m0 -8l-8 8`).join("");
-  return path && `<path d="${path}" stroke-width="1.6" style="stroke:${TONES.bad}"/>`;
+  const marks = placesIn(spec, frame).map(({ point, left, top }) => {
+    if (!point.note) return "";
+    if (Number.isNaN(point.mean)) return `M${left - 4} ${top - 4}l8 8m0 -8l-8 8`;
+    return `M${left - 7} ${top}a7 7 0 1 0 14 0a7 7 0 1 0 -14 0`;
+  });
+  const path = marks.join("");
+  return path && `<path class="dl-failed" d="${path}" fill="none" style="stroke:${TONES.bad}"/>`;
+}
+
+/**
+ * Return the legend entry for these marks, with the largest share of failures among the points.
+ * @type {(mark: string, points: ChartPoint[]) => string}
+ */
+function failureKey(mark, points) {
+  const notes = points.flatMap(({ note }) => note || []);
+  if (notes.length === 0) return "";
+  const shares = notes.filter((note) => /^[\d.]+\s%/.test(note));
+  const [worst] = shares.sort((a, b) => Number.parseFloat(b) - Number.parseFloat(a));
+  const words = [
+    worst && (new Set(shares).size > 1 ? `up to ${worst}` : worst),
+    shares.length < notes.length && "some runs failed",
+  ];
+  return `<span class="dl-failed">${mark} ${safely(words.filter(Boolean).join("; "))}</span>`;
 }
 
 /** @type {(spec: ChartSpec, frame: ChartFrame) => string} An asterisk beside each point with warnings. */
@@ -522,11 +542,13 @@ export function legend(curves, extreme, bars = false, confidence = 95) {
     allPoints.some(varies) && `with ${confidence} % interval`,
     allPoints.some((p) => p.high === Infinity) && "open at the top: no upper limit on this scale",
     allPoints.some((p) => p.hollow) && "hollow: all runs agree, but a rare one may differ",
-    allPoints.some((p) => p.note) && "×: leaves out failures",
     codes.size > 0 && `*: warning (${safely([...codes].join(", "))})`,
     merged && `the ${extreme} value seen`,
   ];
   names.push(...remarks.filter(Boolean).map((text) => `<span class="dl-quiet">${text}</span>`));
+  const measured = allPoints.filter((p) => !Number.isNaN(p.mean));
+  const missing = allPoints.filter((p) => Number.isNaN(p.mean));
+  names.push(failureKey("○ not counted:", measured), failureKey("× no value:", missing));
   if (allPoints.some((p) => Number.isFinite(p.theory)))
     names.push(`<span><i class="dl-dashed"></i>closed form${merged ? " for one run" : ""}</span>`);
   return names.join("");

@@ -2,6 +2,7 @@
  * */
 
 import { inflate } from "../_stage/player/packed.js";
+import { failuresText } from "./numbers.js";
 
 /** @import {Gzipped} from "../_stage/player/packed.js" */
 
@@ -11,6 +12,8 @@ const REPLACE_AFTER_MS = 400;
 const REQUEST_STEPS = 2e9;
 /** A smaller share of failures is an error of rounding, as in omissions.h. */
 const NO_FAILURES = 1e-9;
+/** A latency that leaves out this share of the requests is marked, as LOSSY in _plots/painter.py. */
+const MARKED_FAILURES = 0.01;
 
 /**
  * A sweep along x; without x it is a single point. Parameters are texts, as the core reads them. With
@@ -43,6 +46,12 @@ const NO_FAILURES = 1e-9;
 
 /** The rejection of a request that a newer request has replaced. */
 export class Replaced extends Error {}
+
+/** The rejection of a request that the reader has stopped. Other scripts of the page know it by its name. */
+export class Stopped extends Error {
+  name = "Stopped";
+  message = "Stopped.";
+}
 
 export class Core {
   /** @type {Map<unknown, CoreJob>} */
@@ -103,8 +112,25 @@ export class Core {
     });
   }
 
-  /** Terminate the worker and reject the running request. The next request starts a new worker. */
-  stop(reason = new Error("Stopped.")) {
+  /**
+   * Reject the requests of one caller, or else of all, whether they wait or run.
+   * @param {Error} reason
+   * @param {unknown} [only]
+   */
+  cancel(reason, only) {
+    for (const [asker, job] of this.waiting) {
+      if (only && asker !== only) continue;
+      this.waiting.delete(asker);
+      job.reject(reason);
+    }
+    if (this.running && (!only || this.running.asker === only)) this.stop(reason);
+  }
+
+  /**
+   * Terminate the worker and reject the running request. The next request starts a new worker.
+   * @param {Error} reason
+   */
+  stop(reason) {
     this.worker?.terminate();
     this.worker = null;
     const running = this.running;
@@ -238,7 +264,8 @@ export function table(answer, columns) {
       const remarks = { ...(agree && { agree }), ...(warnings && { warnings }) };
       const share = leftOut[i * columns.length + c];
       const failures = share > NO_FAILURES ? { share, what: omissions[c] } : undefined;
-      return { mean, low, high, theory, ...remarks, failures, lengths: pointLengths[i] };
+      const note = share >= MARKED_FAILURES ? failuresText({ failures }) : undefined;
+      return { mean, low, high, theory, ...remarks, failures, note, lengths: pointLengths[i] };
     }),
   );
 }

@@ -79,6 +79,8 @@ export class LinkedChart {
   why;
   asked = 0;
   following = 0;
+  /** @type {(() => void) | undefined} called when other runs are shown, or the reader has changed a scene */
+  onChange;
 
   /**
    * @param {HTMLElement} place
@@ -232,6 +234,7 @@ export class LinkedChart {
     const { player, place } = this.stage;
     const warn = (byHand = false) => {
       this.find(".dl-warning").textContent = warning || (byHand ? MANUAL_FAULTS_WARNING : "");
+      this.onChange?.();
     };
     if (player && "session" in player) player.onChange = () => warn(player.session.changes.clicks.length > 0);
     this.shown = shown;

@@ -16,6 +16,7 @@ export function startFigures() {
     const figure = new PagePanel(place, core, second);
     figure.load(entryOfFigure(spec), { set: {}, reps: spec.reps, seed: spec.seed });
     figure.picture.append(figure.find(".dl-picture"));
+    figure.status.after(figure.named("stop"));
     new IntersectionObserver((entries, self) => {
       if (!entries.some((entry) => entry.isIntersecting)) return;
       self.disconnect();

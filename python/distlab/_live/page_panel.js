@@ -1,11 +1,14 @@
 /* A panel that simulates with the page's core, and shows a preview while a slow answer is pending. */
 
-import { Replaced, sweepRequest, table } from "./core.js";
+import { countClicksOnce } from "../_stage/player/input.js";
+import { Replaced, Stopped, sweepRequest, table } from "./core.js";
+import { Current, keyOfInputs } from "./current.js";
+import { pythonCell } from "./literal.js";
 import { Panel } from "./panel.js";
 import { Preview, pointsOf, previewCurves, previewName } from "./preview.js";
-import { pythonLine } from "./results.js";
-import { settingRuns } from "./stage.js";
-import { numbersHtml, readingHtml, withFailures } from "./views.js";
+import { forPython, pythonLine } from "./results.js";
+import { loadedStage, settingRuns } from "./stage.js";
+import { numbersHtml, readingHtml } from "./views.js";
 
 /** @import {Core, CoreAnswer, Setting} from "./core.js" */
 /** @import {PanelRows, Texts} from "./panel.js" */
@@ -24,6 +27,9 @@ export class PagePanel extends Panel {
   working;
   /** @type {number | undefined} */
   overtaking;
+  /** The key of the setting whose scene plays in the view "Watch". */
+  watched = "";
+  isOpeningScene = false;
 
   /**
    * @param {HTMLElement} root
@@ -35,34 +41,101 @@ export class PagePanel extends Panel {
     super(root, settingRuns(), place);
     this.core = core;
     this.preview = new Preview(second);
-    this.named("stop").addEventListener("click", () => core?.stop());
+    this.current = new Current(
+      this.place,
+      () => this.inputs(),
+      (isCurrent) => this.place.toggleAttribute("data-outdated", !isCurrent),
+    );
+    countClicksOnce(root);
+    this.named("stop").addEventListener("click", () => this.stop());
+    // A box reports no change if it has the text that it had when it got the focus.
+    this.place.addEventListener("focusout", (event) => this.catchUp(event, false));
+    this.place.addEventListener("keyup", (event) => event.key === "Enter" && this.catchUp(event, true));
   }
 
-  /** Empty the view, and discard the answers to all pending requests. */
-  leave() {
-    super.leave();
+  /** Return all that the view depends on, as it is on screen. */
+  inputs() {
+    const menus = ["x", "y", "low", "high", "reps", "seed"].map((name) => this.named(name).value);
+    return [this.entry.name, this.view, this.texts(), this.kept, menus];
+  }
+
+  /**
+   * Simulate what the boxes hold, unless its answer is shown or on its way.
+   * @param {Event} event
+   * @param {boolean} retries whether an error, such as "Stopped.", counts as no answer
+   */
+  catchUp({ target }, retries) {
+    const isBox = target instanceof HTMLElement && target.matches("input, textarea");
+    const isAnswered = this.current.holds() && !(retries && this.status.matches(".dl-bad"));
+    if (isBox && !isAnswered && !this.working && this.current.key) this.edited();
+  }
+
+  /** End all that the page simulates for this panel. */
+  stop() {
+    const wasWorking = Boolean(this.working);
+    if (wasWorking) {
+      this.discardPending();
+      this.stage.abandon();
+    }
+    this.core?.cancel(new Stopped(), this);
+    loadedStage()?.sceneCore()?.cancel(new Stopped());
+    if (!wasWorking) return;
+    this.say("Stopped.", true);
+    this.current.accept(keyOfInputs(this.inputs()));
+  }
+
+  discardPending() {
     this.visit++;
     this.outdated = false;
     this.preview.forget();
   }
 
+  /** The mistake is shown as the answer, which also replaces all pending ones. */
+  refuse() {
+    this.changed();
+  }
+
+  /** Empty the view, and discard the answers to all pending requests. */
+  leave() {
+    this.current.clear();
+    super.leave();
+    this.discardPending();
+    this.watched = "";
+  }
+
   /** Simulate the new setting. The promise resolves when the panel shows the latest setting. */
   changed() {
     super.changed();
-    this.showCode(this.setting());
     this.outdated = true;
-    this.beginPreview(this.setting());
+    this.place.dataset.busy = "";
+    this.current.refresh();
+    if (this.readBoxes()) this.preview.forget();
+    else this.beginPreview(this.setting());
     this.overtaking ??= setTimeout(() => {
       this.overtaking = undefined;
-      if (this.outdated && this.core?.running?.asker === this) this.core.stop(new Replaced());
+      if (this.outdated) this.cancelOutdated();
     }, CANCEL_OUTDATED_AFTER_MS);
     this.working ??= this.work();
     return this.working;
   }
 
-  /** @param {Setting} setting */
-  showCode(setting) {
-    this.codes[0].textContent = pythonLine(setting, this.view === "watch");
+  cancelOutdated() {
+    this.core?.cancel(new Replaced(), this);
+    if (!this.isOpeningScene) return;
+    this.stage.abandon();
+    loadedStage()?.sceneCore()?.cancel(new Stopped());
+  }
+
+  /**
+   * Show the Python that gives the figures of the view.
+   * @param {Setting} now
+   * @param {Setting} [kept]
+   */
+  showCode(now, kept) {
+    const mean = `mean(${JSON.stringify(this.named("y").value)})`;
+    this.codes[0].textContent = kept
+      ? pythonCell(`now = ${pythonLine(now)}`, `kept = ${pythonLine(kept)}`, `now.${mean}, kept.${mean}`)
+      : pythonCell(pythonLine(now));
   }
 
   /**
@@ -82,12 +155,14 @@ export class PagePanel extends Panel {
   beginPreview(setting) {
     const { preview, charted, axis } = this;
     const { reps } = setting;
+    const key = keyOfInputs(this.inputs());
     const columns = this.numberColumns();
     if (this.view === "numbers") {
       const names = columns.map(({ name }) => name);
-      return preview.begin([setting], names, ([row]) =>
-        this.showTable(numbersHtml(columns, row, previewName(reps))),
-      );
+      return preview.begin([setting], names, ([row]) => {
+        this.showTable(numbersHtml(columns, row, previewName(reps)));
+        this.current.accept(key);
+      });
     }
     if (!charted || !this.hasAxes(charted.setting, charted.spec.y.name))
       return preview.begin([], [], () => {});
@@ -111,6 +186,7 @@ export class PagePanel extends Panel {
         { ...charted.spec, here, curves: isSameCurve ? curves : [fresh, ...kept, old] },
         currentEstimate?.mean,
       );
+      this.current.accept(key);
     });
   }
 
@@ -119,21 +195,26 @@ export class PagePanel extends Panel {
     do {
       this.outdated = false;
       const { visit } = this;
+      const key = keyOfInputs(this.inputs());
       const waiting = setTimeout(() => visit === this.visit && this.say("Simulating …"), 500);
-      try {
-        const remark = await this.show(this.setting());
-        if (this.outdated || visit !== this.visit) continue;
-        this.preview.end();
-        this.answered(remark);
-      } catch (error) {
-        if (error instanceof Replaced || visit !== this.visit || this.outdated) continue;
-        this.preview.end();
-        this.say(/** @type {Error} */ (error).message, true);
-      } finally {
-        clearTimeout(waiting);
-      }
+      const [answer] = await Promise.allSettled([this.answer()]);
+      clearTimeout(waiting);
+      if (this.outdated || visit !== this.visit) continue;
+      this.preview.end();
+      // The chart has read its marker from a box. If the reader is typing there, no inputs give this view.
+      this.current.accept(this.current.holds(key) ? key : "typing");
+      if (answer.status === "fulfilled") this.answered(answer.value);
+      else this.say(answer.reason.message, true);
     } while (this.outdated);
     this.working = undefined;
+    delete this.place.dataset.busy;
+  }
+
+  /** Fill the view for the inputs on screen. Returns a remark for the reader. */
+  async answer() {
+    const mistake = this.readBoxes();
+    if (mistake) throw new Error(mistake);
+    return this.show(this.setting());
   }
 
   /**
@@ -159,19 +240,39 @@ export class PagePanel extends Panel {
    */
   async show(setting) {
     const texts = this.texts();
-    if (this.entry.brief) return this.curveView(setting, texts);
-    /** @param {Setting} asked */
-    const survey = (asked) => this.ask("unused", sweepRequest(asked, []));
-    const own = await survey({ ...setting, x: undefined });
-    const { names, stated } = setting.x ? await survey(this.axis.forCore(setting) ?? setting) : own;
+    if (this.entry.brief) {
+      const remark = await this.curveView(setting, texts);
+      if (!this.outdated) this.showCode(forPython(setting, await this.survey(setting)));
+      return remark;
+    }
+    const own = await this.survey({ ...setting, x: undefined });
+    const whole = setting.x ? await this.survey(setting) : own;
+    const earlier = this.keptSetting(setting);
+    const kept = earlier && forPython(earlier, await this.survey(earlier));
     // The setting, and possibly the axis, may have changed while the core was answering.
     if (this.outdated) return "";
-    if (names) this.hide(names);
+    if (whole.names) this.hide(whole.names);
     this.showLengths(own.lengths);
-    this.showCode({ ...setting, set: { ...setting.set, ...stated } });
+    this.showCode(forPython(setting, whole), kept);
     if (this.view === "curve") return this.curveView(setting, texts);
     // A single run keeps these lengths, also if the reader adds faults to its scene.
     return this.settingView({ ...setting, set: { ...setting.set, ...own.lengths }, derives: false });
+  }
+
+  /** @param {Setting} setting */
+  survey(setting) {
+    return this.ask("unused", sweepRequest(this.axis.forCore(setting) ?? setting, []));
+  }
+
+  /**
+   * Return the sweep of the kept curve, if there is one that has this setting's axis and the chosen column.
+   * @param {Setting} setting
+   */
+  keptSetting(setting) {
+    if (!this.kept || !setting.x) return undefined;
+    const earlier = this.setting(this.kept);
+    const hasColumn = !this.column().source || earlier.set.topology === setting.set.topology;
+    return hasColumn && this.axis.forCore(earlier) ? earlier : undefined;
   }
 
   /** @type {(setting: Setting, texts: Texts) => Promise<string>} */
@@ -182,22 +283,22 @@ export class PagePanel extends Panel {
     const sweep = async (sweepSetting) => {
       const answer = await this.ask("sweep", sweepRequest(sweepSetting, [y.source ?? y.name]), 1);
       remark ||= sweepSetting === kept ? "" : answer.remark;
-      return table(answer, [y.name]).map((row) => row.map(withFailures));
+      return table(answer, [y.name]);
     };
-    const earlier = this.kept && this.setting(this.kept);
-    const isComparable = !y.source || earlier?.set.topology === setting.set.topology;
-    const kept = earlier && isComparable && axis.forCore(earlier);
+    const earlier = this.keptSetting(setting);
+    const kept = earlier && axis.forCore(earlier);
     /** @type {PanelRows} */
     const rows = { now: await sweep(axis.forCore(setting) ?? setting) };
     if (kept) rows.kept = await sweep(kept);
     try {
       if (!this.entry.brief) rows.own = await sweep({ ...setting, x: undefined });
     } catch (error) {
-      if (error instanceof Replaced) throw error;
+      if (error instanceof Replaced || error instanceof Stopped) throw error;
       remark = `At this setting: ${/** @type {Error} */ (error).message}`;
     }
     if (this.outdated && (this.preview.isShown || !this.hasAxes(setting, y.name))) return "";
-    return this.showCurves(rows, texts, remark);
+    const lacking = this.kept && !kept ? "The kept curve is not shown, because its services differ. " : "";
+    return lacking + this.showCurves(rows, texts, remark);
   }
 
   /**
@@ -205,12 +306,30 @@ export class PagePanel extends Panel {
    * @param {Setting} setting
    */
   async settingView(setting) {
-    if (this.view === "watch") return this.watch(setting).then(() => "");
+    if (this.view === "watch") return this.watchView(setting);
     const columns = this.numberColumns();
     const names = columns.map(({ name }) => name);
     const answer = await this.ask("sweep", sweepRequest(setting, names), names.length);
     if (this.outdated && this.preview.isShown) return "";
     this.showTable(numbersHtml(columns, table(answer, names)[0]));
     return answer.remark;
+  }
+
+  /**
+   * Play a setting. If it plays already, the scene stays, with the faults that the reader has clicked.
+   * @param {Setting} setting
+   */
+  async watchView(setting) {
+    const key = keyOfInputs(setting);
+    const before = this.stage.player;
+    if (before && key === this.watched) return "";
+    this.isOpeningScene = true;
+    try {
+      await this.watch(setting);
+    } finally {
+      this.isOpeningScene = false;
+    }
+    if (this.stage.player !== before) this.watched = key;
+    return "";
   }
 }

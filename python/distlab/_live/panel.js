@@ -5,7 +5,7 @@ import { AxisMenu } from "./axis_menu.js";
 import { arrangeControls, controlsOf, hideUnused } from "./controls.js";
 import { findColumn } from "./entry.js";
 import { LinkedChart } from "./linked.js";
-import { shown, withUnit } from "./numbers.js";
+import { readWhole, shown, withUnit } from "./numbers.js";
 import { scaled } from "./results.js";
 import { StageView } from "./stage.js";
 import { partAxes, partColumns } from "./topology.js";
@@ -55,6 +55,10 @@ export class Panel {
   /** @type {Texts | null} */
   kept = null;
   view = "";
+  /** The last valid contents of the boxes "Runs" and "Seed". */
+  reps = 1;
+  /** @type {number | string} */
+  seed = 1;
   /** @type {string[]} notes to show with the next answer */
   notes = [];
   /** @type {string | undefined} a requested column that the menu lacks */
@@ -80,13 +84,13 @@ export class Panel {
     this.stage = new StageView(this.find(".pg-stage"));
     this.find(".pg-views").addEventListener("change", ({ target }) => {
       this.turnTo(/** @type {HTMLInputElement} */ (target).value);
-      this.changed();
+      this.edited();
     });
     for (const name of ["y", "seed", "reps"])
-      this.named(name).addEventListener("change", () => this.changed());
+      this.named(name).addEventListener("change", () => this.edited());
     this.named("keep").addEventListener("click", () => {
       this.kept = this.kept ? null : this.texts();
-      this.changed();
+      this.edited();
     });
     this.find(".pg-controls").addEventListener("submit", (event) => event.preventDefault());
     // On a phone, the style sheet uses the figure's height to keep a focused control from scrolling under the
@@ -112,7 +116,7 @@ export class Panel {
   load(entry, state) {
     this.entry = entry;
     this.leave();
-    this.controls = controlsOf(entry, () => this.changed());
+    this.controls = controlsOf(entry, () => this.edited());
     this.place.classList.toggle("pg-brief", Boolean(entry.brief));
     this.find(".pg-same").toggleAttribute("open", !entry.brief);
     this.codes[1].textContent = entry.call ?? "";
@@ -145,8 +149,36 @@ export class Panel {
     this.menus(state);
     this.kept = state.kept ?? null;
     this.named("seed").value = String(state.seed ?? 1);
-    this.named("reps").value = String(state.reps ?? (this.entry.exact ? 1 : 8));
+    this.reps = state.reps ?? (this.entry.exact ? 1 : 8);
+    this.named("reps").value = String(this.reps);
     this.turnTo(state.view ?? (this.entry.x ? "curve" : "numbers"));
+    this.readBoxes();
+  }
+
+  /** Take over the runs, the seed and the ends of the axis. Returns the first mistake in them, or "". */
+  readBoxes() {
+    try {
+      const seed = this.named("seed").value.trim();
+      // A seed with more digits than a JavaScript number holds stays a string.
+      this.seed = /^[1-9]\d{15,}$/.test(seed) ? seed : readWhole(seed, "Seed", 0);
+      if (this.view !== "watch") this.reps = readWhole(this.named("reps").value, "Runs", 1);
+      if (this.view === "curve") this.axis.readEnds();
+      return "";
+    } catch (error) {
+      return /** @type {Error} */ (error).message;
+    }
+  }
+
+  /** Handle an edit by the reader. */
+  edited() {
+    const mistake = this.readBoxes();
+    if (mistake) this.refuse(mistake);
+    else this.changed();
+  }
+
+  /** @param {string} mistake why the boxes describe no sweep */
+  refuse(mistake) {
+    this.say(mistake, true);
   }
 
   /**
@@ -226,21 +258,13 @@ export class Panel {
    * @returns {Setting}
    */
   setting(texts = this.texts()) {
-    /** @type {(name: string, minimum: number) => number} */
-    const readInteger = (name, minimum) => {
-      const number = Math.round(Number(this.named(name).value));
-      return Number.isFinite(number) ? Math.max(minimum, number) : minimum;
-    };
-    const typed = this.named("seed").value.trim();
-    // A seed with more digits than a JavaScript number holds stays a string.
-    const seed = /^[1-9]\d{15,}$/.test(typed) ? typed : readInteger("seed", 0);
     const { field, xs } = this.axis;
     const axisPart = this.view === "curve" ? { x: field.name, xs: field.texts ?? xs.map(String) } : {};
     return {
       model: this.entry.name,
       set: this.values(texts),
-      reps: readInteger("reps", 1),
-      seed,
+      reps: this.reps,
+      seed: this.seed,
       derives: this.entry.derives,
       ...axisPart,
     };
@@ -248,8 +272,7 @@ export class Panel {
 
   /** @returns {PanelState} */
   state() {
-    const { reps, seed } = this.setting();
-    const { view, kept, axis } = this;
+    const { view, kept, axis, reps, seed } = this;
     const y = this.named("y").value;
     return { set: this.texts(), x: axis.menu.value, xs: axis.xs, y, view, reps, seed, kept };
   }

@@ -60,8 +60,9 @@ export class Preview {
     this.isShown = false;
   }
 
-  /** Reset the preview, because another model or view is shown. */
+  /** Reset the preview, because another model or view is shown, or the reader has stopped it. */
   forget() {
+    this.core?.cancel(new Replaced(), this);
     Object.assign(this, { turn: null, isShown: false, isSlow: undefined });
   }
 }
@@ -84,8 +85,8 @@ export const previewName = (reps) => (reps > 1 ? `preview: 1 of ${reps} repetiti
  */
 export function previewCurves(xs, rows, { factor, reps, before }) {
   const points = xs.map((x, k) => {
-    const { mean = NaN, theory = NaN } = rows[k]?.[0] ? scaled(rows[k][0], factor) : {};
-    return { x, mean, theory };
+    const { mean = NaN, theory = NaN, note } = rows[k]?.[0] ? scaled(rows[k][0], factor) : {};
+    return { x, mean, theory, note };
   });
   const curves = [{ name: previewName(reps), points }];
   const old = before?.points.map(({ x, mean }) => ({ x, mean }));

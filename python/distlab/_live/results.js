@@ -2,27 +2,42 @@
 
 import { asPython } from "./literal.js";
 
-/** @import {Estimate, Setting} from "./core.js" */
+/** @import {CoreAnswer, Estimate, Setting} from "./core.js" */
 
 /** @type {(estimate: Estimate, factor: number) => Estimate} */
-export const scaled = ({ mean, low, high, theory, agree }, factor) => ({
+export const scaled = ({ mean, low, high, theory, agree, note }, factor) => ({
   agree,
+  note,
   mean: mean * factor,
   low: low * factor,
   high: high * factor,
   theory: theory * factor,
 });
 
+/** @type {(name: string, code: string) => string} */
+const keywordOf = (name, code) =>
+  name.includes(".") ? `**{${JSON.stringify(name)}: ${code}}` : `${name}=${code}`;
+
 /**
- * Return the Python call that reproduces a setting's numbers, or with `asScene` its scene.
- * @type {(setting: Setting, asScene?: boolean) => string}
+ * Return a setting with the defaults that a call in Python must state, since it would choose others.
+ * @param {Setting} setting
+ * @param {Pick<CoreAnswer, "lengths" | "stated">} survey the core's answer to "unused" for this setting
+ * @returns {Setting}
  */
-export function pythonLine({ model, set, x, xs = [], reps, seed }, asScene = false) {
+export const forPython = (setting, { lengths, stated }) => ({
+  ...setting,
+  set: { ...setting.set, ...(setting.derives ? {} : lengths), ...stated },
+});
+
+/**
+ * Return the Python call that reproduces a setting's numbers.
+ * @type {(setting: Setting) => string}
+ */
+export function pythonLine({ model, set, x, xs = [], reps, seed }) {
   const fixedParams = Object.entries(set).filter(([name]) => name !== x);
-  const values = fixedParams.map(([name, text]) => `${name}=${asPython(text)}`);
-  if (asScene) return `dl.run("${model}", ${[...values, `seed=${seed}`].join(", ")}).show()`;
+  const values = fixedParams.map(([name, text]) => keywordOf(name, asPython(text)));
   const list = `[${xs.map(asPython).join(", ")}]`;
-  const axis = x ? [x.includes(".") ? `**{${JSON.stringify(x)}: ${list}}` : `${x}=${list}`] : [];
+  const axis = x ? [keywordOf(x, list)] : [];
   return `dl.sweep("${model}", ${[...axis, ...values, `reps=${reps}`, `seed=${seed}`].join(", ")})`;
 }
 

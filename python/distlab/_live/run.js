@@ -43,12 +43,12 @@ class RunView {
     };
     for (const [textContent, onclick] of Object.entries(acts))
       this.bar.append(Object.assign(document.createElement("button"), { textContent, onclick }));
+    for (const button of this.bar.children) button.dataset.repeats = "";
   }
 
   async show(setting) {
     const { playground } = this;
     const { entry, run } = playground;
-    run.rep = Math.max(0, Math.min(run.rep, setting.reps - 1));
     const answer = await playground.ask("trace", traceRequest(setting, run.rep));
     const records = recordsOf(answer.rows, answer.count, entry.trace);
     this.events = records.flatMap(({ type, node }, i) =>

@@ -30,6 +30,9 @@ export async function theStage() {
   return Reflect.get(globalThis, "distlabStage");
 }
 
+/** @returns {Stage | undefined} The player's functions, if they have been loaded. */
+export const loadedStage = () => Reflect.get(globalThis, "distlabStage");
+
 /** @returns {Runs<Watched & {setting: Setting}>} */
 export const settingRuns = () => ({
   async prepare({ setting }) {
@@ -43,6 +46,8 @@ export const settingRuns = () => ({
       stage.askAboutRun("sweep", setting, rep, [`get ${source}`], 1),
     );
     const answers = await Promise.allSettled(requests);
+    for (const answer of answers)
+      if (answer.status === "rejected" && answer.reason.name === "Stopped") throw answer.reason;
     return {
       values: answers.map((answer) => (answer.status === "fulfilled" ? answer.value.values[0] : null)),
       worst: (await stage.stagingOf(setting.model))?.worst[name.replace(/.*\./, "")],
@@ -112,12 +117,17 @@ export class StageView {
     });
   }
 
+  /** Drop the scene that is being prepared. The old one stays. */
+  abandon() {
+    this.asked++;
+  }
+
   pause() {
     this.player?.transport.seek(this.player.transport.time);
   }
 
   close() {
-    this.asked++;
+    this.abandon();
     this.player?.close();
     this.player = undefined;
     this.place.textContent = "";

@@ -87,7 +87,7 @@ function taskOutcome(entry, goals, row, setting) {
   const text = fails
     ? `Not met: ${measured}, ${wanted}.${why}`
     : `Undecided after ${reps} runs: ${measured} (${limits}), ${wanted}.${why} Look for a wider margin.`;
-  return { ok: fails ? false : null, text, goal, value, seed, python: pythonLine(setting) };
+  return { ok: fails ? false : null, text, goal, value, seed, python: pythonCell(pythonLine(setting)) };
 }
 
 /** Grade a setting: {ok, text}, where ok is null if it is undecided. For a goal that is not met, there are
@@ -106,33 +106,30 @@ async function grade(core, entry, task, set) {
     const [row] = table(await core.ask("task", "sweep", goalsRequest(setting, goals), goals.length), columns);
     const verdict = jointVerdict(task.goals.map((goal, c) => taskVerdict(entry, goal, row[c])));
     if (verdict === "undecided" && reps !== HIDDEN_REPS.at(-1)) continue;
-    const { stated } = await core.ask("task", "unused", sweepRequest(setting, []));
-    return taskOutcome(entry, task.goals, row, { ...setting, set: { ...set, ...stated } });
+    const survey = await core.ask("task", "unused", sweepRequest(setting, []));
+    return taskOutcome(entry, task.goals, row, forPython(setting, survey));
   }
 }
 
-/** What to reach, what may change, and a button; `handIn` grades the controls and returns the verdict. */
+/** What to reach, what may change, and a button; `handIn` grades the controls. */
 function taskPanel(place, entry, task, handIn) {
   const goals = task.goals.map((goal) => goalText(entry, goal)).join(", and ");
   const may = task.free.map((one) => freedomText(entry, one)).join(", ") || "nothing";
-  delete place.dataset.verdict;
   place.innerHTML =
     `<p><b>${safely(task.text || "Your task")}</b></p><p>Goal: ${safely(goals)}.<br>You may change: ` +
     `${safely(may)}.</p><button class="dl-button">Hand in</button><p role="status"></p>`;
-  const status = place.lastElementChild;
-  place.querySelector("button").addEventListener("click", async () => {
-    status.textContent = "Grading …";
-    try {
-      const { ok, text, seed, python } = await handIn();
-      const proof = python ? ` The seed ${seed} shows it: <code>${safely(python)}</code>` : "";
-      status.innerHTML = `<b>${safely(text)}</b>${proof}`;
-      if (status.isConnected) place.dataset.verdict = String(ok ?? "undecided");
-    } catch (error) {
-      if (error instanceof Replaced) return;
-      status.innerHTML = `<b>${safely(error.message)}</b>`;
-      if (status.isConnected) place.dataset.verdict = "false";
-    }
-  });
+  place.querySelector("button").addEventListener("click", handIn);
+}
+
+/** Show what `grade` has said. A {text} alone is no verdict, and nothing empties the place. */
+function showTaskVerdict(place, { ok, text = "", seed, python } = {}) {
+  const proof = python ? ` The seed ${seed} shows it: <code>${safely(python)}</code>` : "";
+  const html = ok === undefined ? safely(text) : `<b>${safely(text)}</b>${proof}`;
+  const status = place.querySelector('[role="status"]');
+  // Writing the same text again would make a screen reader repeat it.
+  if (status && status.written !== html) Object.assign(status, { innerHTML: html, written: html });
+  if (ok === undefined) delete place.dataset.verdict;
+  else place.dataset.verdict = String(ok ?? "undecided");
 }
 
 /** The form in which a teacher writes a task; `made` gets it. */
@@ -160,15 +157,20 @@ function taskForm(place, entry, made) {
   const form = place.firstElementChild;
   form.addEventListener("submit", (event) => {
     event.preventDefault();
-    const task = readTask(form, entry);
-    form.querySelector('[role="status"]').textContent = task.wrong ?? "";
-    if (!task.wrong) made(task);
+    const status = form.querySelector('[role="status"]');
+    try {
+      made(readTask(form, entry));
+      status.textContent = "";
+    } catch (error) {
+      status.textContent = error.message;
+    }
   });
 }
 
+/** The task in the form. Throws if it has a mistake. */
 function readTask(form, entry) {
   const all = (name) => [...form.querySelectorAll(`[name="${name}"]`)].map((one) => one.value.trim());
-  const number = (text, factor) => (text === "" ? null : fromBox(text.replace(",", "."), factor));
+  const number = (text, label, factor) => (text === "" ? null : fromBox(readNumber(text, label), factor));
   const [columns, signs, limits, names, lows, highs] = [
     "column",
     "sign",
@@ -179,16 +181,19 @@ function readTask(form, entry) {
   ].map(all);
   const goals = columns.flatMap((column, k) => {
     if (!column) return [];
-    return [{ column, sign: signs[k], limit: number(limits[k], findColumn(entry, column).factor) }];
+    return [{ column, sign: signs[k], limit: number(limits[k], "Limit", findColumn(entry, column).factor) }];
   });
   const free = names.flatMap((name, k) => {
     const factor = entry.fields.find((field) => field.name === name)?.factor ?? 1;
-    return name ? [{ name, low: number(lows[k], factor), high: number(highs[k], factor) }] : [];
+    if (!name) return [];
+    return [{ name, low: number(lows[k], "From", factor), high: number(highs[k], "To", factor) }];
   });
-  const given = [...goals.map((goal) => goal.limit), ...free.flatMap(({ low, high }) => [low, high])];
   if (goals.length === 0 || goals.some((goal) => goal.limit === null))
-    return { wrong: "Give a goal its limit." };
-  if (free.length === 0) return { wrong: "Choose what may change." };
-  if (given.some(Number.isNaN)) return { wrong: "Limits are numbers." };
+    throw new Error("Give a goal its limit.");
+  if (limits.some((text, k) => text && !columns[k])) throw new Error("Choose a metric for each limit.");
+  if (free.length === 0 || names.some((name, k) => !name && (lows[k] || highs[k])))
+    throw new Error("Choose what may change.");
+  if (free.some(({ low, high }) => (low ?? -Infinity) > (high ?? Infinity)))
+    throw new Error("A range runs from the smaller to the larger number.");
   return { text: form.elements.text.value.trim(), goals, free };
 }

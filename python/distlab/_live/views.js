@@ -10,7 +10,7 @@ import { scaled } from "./results.js";
 /** @typedef {ChartSpec & {y: EntryColumn, here: number}} MarkedSpec */
 
 const LESSONS_UNFOLDED = 6;
-/** The smallest failed share that gets a note, as in omitted.py. */
+/** The smallest failed share that gets a sentence below a table, as in omitted.py. */
 const NOTABLE_SHARE = 0.05;
 const WHY_OPEN = "An upper limit is missing where the runs show too little of the tail. More runs help.";
 
@@ -30,10 +30,6 @@ export const bareLabel = ({ label, unit }) => (unit ? label.replace(` (${unit})`
 /** @type {(column: EntryColumn, estimate: Estimate, digits?: number) => string} */
 const intervalText = ({ extreme }, estimate, digits) =>
   extreme && estimate.low < estimate.high ? `the ${extreme} value seen` : limitsText(estimate, digits);
-
-/** @type {(estimate: Estimate) => Estimate} Add a note to a latency that leaves out many requests. */
-export const withFailures = (estimate) =>
-  (estimate.failures?.share ?? 0) >= NOTABLE_SHARE ? { ...estimate, note: failuresText(estimate) } : estimate;
 
 /**
  * Return the line that states the result at the current setting. A preview passes a `remark`, which replaces
@@ -110,7 +106,7 @@ export function numbersHtml(columns, row, remark, notes) {
   const lines = rows.map((tableRow, k) => `<tr title="${tips[k]}">${cellsHtml("td", tableRow)}</tr>`);
   const head = ["Metric", remark ? `Value (${remark})` : "Value", "95 % interval", "Closed form"];
   const isOpen = columns.some(({ extreme }, k) => !extreme && row[k].high === Infinity && !remark);
-  const failing = row.findIndex((estimate) => withFailures(estimate).note);
+  const failing = row.findIndex(({ failures }) => (failures?.share ?? 0) >= NOTABLE_SHARE);
   const ownNotes = [
     ...(failing < 0 ? [] : [`${failuresText(row[failing])}; “${bareLabel(columns[failing])}” omits them.`]),
     ...(isOpen ? [WHY_OPEN] : []),

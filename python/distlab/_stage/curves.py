@@ -16,6 +16,7 @@ from distlab._outputs import limits, omitted, varied, warned
 from distlab._outputs.main_columns import default_column
 from distlab._plots import sample_panels
 from distlab._plots.content import TIME, Content, Source
+from distlab._plots.painter import LOSSY
 from distlab._plots.plan import dim_field
 from distlab._plots.request import Columns, Request
 from distlab._plots.scales import Scale
@@ -53,7 +54,7 @@ def _factor(scale: Scale) -> float:
 
 def failure_note(share: float, what: str) -> str:
     """Return a note on the failures that a point's value excludes; empty if they are few."""
-    return f"{omitted.percent(share)} of the {what}" if share >= omitted.NOTABLE else ""
+    return f"{omitted.percent(share)} of the {what}" if share >= LOSSY else ""
 
 
 class Curves:

@@ -15,6 +15,7 @@ from distlab._outputs.verdicts import share_of_decided
 from distlab._studies.explore.live import Live
 from distlab._studies.space import goals
 from distlab.lesson import _offline
+from pasting import run_pasted
 
 pytestmark = [
     pytest.mark.browser,
@@ -219,7 +220,7 @@ def test_an_axis_of_a_service_has_the_bits_of_python(driver, open_graph, topolog
     open_graph(topology, x=x, xs=",".join(map(str, xs)), y="latency_mean")
     assert_axis(driver, x, xs, topology)
     python, shell = (one.text for one in driver.find_elements("css selector", ".pg-same > .dl-code"))
-    sweep = eval(python, {"dl": dl})
+    sweep = run_pasted(python)
     assert_array_equal(means(driver, f"{PAGE}.seen[0]"), sweep.mean("latency_mean"))
     assert f"{sweep.dims[0]}={xs[0]},{xs[1]}" in shlex.split(shell)
     assert len(set(sweep.mean("latency_mean"))) == 2

@@ -19,6 +19,7 @@ from distlab._live.spec import settings
 from distlab._outputs.verdicts import share_of_decided
 from distlab._studies.explore.live import Live
 from distlab.lesson import _offline
+from pasting import run_pasted
 
 pytestmark = [pytest.mark.browser, pytest.mark.page_core]
 MODELS = [model for model in dl.models() if not model.name.startswith("lab.")]  # other tests register some
@@ -147,7 +148,7 @@ def test_every_kind_of_control(page):
     seen = browser.execute_script(
         'return document.getElementById("playground").playground.seen[0].rows.map((row) => row[0].mean)'
     )
-    sweep = eval(code, {"dl": dl})
+    sweep = run_pasted(code)
     assert {"servers", "service", "discipline", "jobs"} <= {w.split("=")[0].strip() for w in code.split(",")}
     assert sweep.seed == 7 and sweep.reps == 3
     np.testing.assert_array_equal(seen, sweep.mean("latency_mean"))
@@ -207,7 +208,7 @@ def test_a_task_is_graded_alike_everywhere(page):
         assert wait(browser, 'return document.querySelector(".pg-task").dataset.verdict') == verdict
         said = browser.execute_script('return document.querySelector(".pg-task [role=status]").textContent')
         if servers == 1:
-            sweep = eval(said.partition("shows it: ")[2], {"dl": dl})
+            sweep = run_pasted(said.partition("shows it: ")[2])
             assert sweep.mean("latency_p99") > 0.1
         if servers == 4:
             assert "to 3" in said
@@ -392,7 +393,7 @@ def test_no_digit_is_lost_in_a_link_a_box_or_the_axis(page):
     move = """const page = document.getElementById("playground").playground;
     page.controls.get("linger").input.value = "1.23456789012";
     page.named("high").value = "234.5678";
-    page.axis.newEnds();"""
+    page.named("high").dispatchEvent(new Event("change"));"""
     settled(browser, lambda: browser.execute_script(move))
     found = browser.execute_script('return document.getElementById("playground").playground.setting()')
     assert found["set"] == given | {"duration": "1", "linger": "0.00123456789012"}

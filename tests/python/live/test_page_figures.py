@@ -11,6 +11,7 @@ import distlab as dl
 from distlab._base.release import RELEASE
 from distlab._live import playground
 from distlab._stored import releases
+from pasting import run_pasted
 from test_page_core import page, pages, settled, wait  # noqa: F401 - fixtures
 
 # ruff: noqa: F811 - the tests take the imported fixture
@@ -54,7 +55,7 @@ def test_a_page_derives_its_lengths_unless_its_link_is_old(page, release, model,
     python, names = read_lines(browser)
     assert names - given.keys() >= set(named) if release == "2" else names <= given.keys()
     with warnings.catch_warnings(action="ignore", category=dl.DistlabWarning):  # old runs are too short
-        sweep = eval(python, {"dl": dl})
+        sweep = run_pasted(python)
     column = browser.execute_script(f"return {PAGE}.numberColumns()[0].name")
     assert read_last_answer(browser) == sweep.mean(column)
 
@@ -73,7 +74,7 @@ def test_the_line_of_python_states_the_defaults_that_a_call_would_move(page, mod
     python, _ = read_lines(browser)
     assert stated in python
     with warnings.catch_warnings(action="ignore", category=dl.DistlabWarning):  # the timeout is short
-        sweep = eval(python, {"dl": dl})
+        sweep = run_pasted(python)
     column = browser.execute_script(f"return {PAGE}.numberColumns()[0].name")
     assert read_last_answer(browser) == sweep.mean(column)
 

@@ -14,6 +14,7 @@ from distlab._base import units
 from distlab._inputs.model import find
 from distlab._live import catalogue, listing, playground, scenes
 from page_review import wait_for_charts
+from pasting import run_pasted
 
 pytestmark = [
     pytest.mark.browser,
@@ -223,7 +224,7 @@ def test_a_failed_task_shows_the_measured_value_and_the_goal(reader, x):
     assert reader.texts(".pg-task b") == [TASK["text"]]
     reader.find(".pg-task button").click()
     reader.until("document.querySelector('.pg-task').dataset.verdict")
-    measured = 1000 * float(eval(reader.find(".pg-task code").text, {"dl": dl}).mean("latency_p99"))
+    measured = 1000 * float(run_pasted(reader.find(".pg-task code").text).mean("latency_p99"))
     assert f"is {measured:.4g} ms, and the goal is at most 100 ms" in reader.find(".pg-task").text
     assert {f"measured: {measured:.4g} ms", "goal: at most 100 ms"} <= set(reader.texts(".pg-picture text"))
     point, line = (reader.find(name).rect for name in (".dl-measured circle", ".dl-goal path"))

@@ -9,6 +9,7 @@ from accessibility import overhang, pretend, serious
 from distlab._stage import design
 from jupyter_driving import until
 from page_review import wait_for_charts
+from pasting import run_pasted
 from staging import example
 
 pytestmark = pytest.mark.browser
@@ -156,7 +157,7 @@ def test_a_page_stages_a_setting_as_python_does(driver, tmp_path, name):
     scene = sweep.replay(*page.playing()[0]).show()
     said = page.value("linked.stage.player.session.scene.moments.map(({ say }) => say)")
     assert said == [moment.caption for moment in scene.moments]
-    again = eval(page.value("linked.stage.player.session.python()").partition(".show(")[0])
+    again = run_pasted(page.value("linked.stage.player.session.python()").partition(".show(")[0])
     assert again.show()._payload()["recording"] == scene._payload()["recording"]
     harms = page.value("linked.stage.player.session.harms()")
     assert harms == ([] if scene._payload()["faults"] is None else list(scene._payload()["design"]["harms"]))

@@ -11,6 +11,7 @@ from distlab._stage import design as designs
 from distlab._stage.page import block
 from distlab._stage.walk import Walk
 from jupyter_driving import until
+from pasting import run_pasted
 
 pytestmark = pytest.mark.browser
 RAFT = "consensus.raft"
@@ -206,7 +207,7 @@ def test_clicks_break_and_repair_and_the_link_and_the_python_repeat_them(driver,
         assert "earlier events are unchanged" in page.one(".note").text
         assert words in page.one(".words").text
     line = page.one(".code code").get_attribute("textContent")
-    again = eval(line, {"dl": dl})
+    again = run_pasted(line)
     again._names = raft._names  # an example records no chart of the whole run
     wanted = again._record_chosen(again._asked).recording
     assert line.count("by_hand=true") == 6 and page.has_recording(wanted)
@@ -347,7 +348,7 @@ def test_clicks_in_a_system_and_in_its_component_make_one_plan(driver, system, t
         assert "earlier events are unchanged" in page.one(".note").text
         assert words in page.one(".words").text
     line = page.one(".code code").get_attribute("textContent")
-    again = eval(line, {"dl": dl})
+    again = run_pasted(line)
     assert "kind=crash, node=db.2, at=2.6" in line
     assert page.has_recording(again._take.components["db"].recording)
     shared = Page(driver, path, "#" + driver.current_url.partition("#")[2])

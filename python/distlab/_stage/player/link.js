@@ -4,6 +4,7 @@
 import { LINK_STAMP, releaseOfLink } from "../../_stored/links.js";
 import { partOf } from "./session.js";
 
+/** @import {Player} from "./player.js" */
 /** @import {Changes, Click, Payload} from "./session.js" */
 
 /**
@@ -72,4 +73,18 @@ export function fromLink(hash, payload) {
     else if (name !== "v") throw new Error(`This scene has no “${name}” of “${text}”.`);
   }
   return changes;
+}
+
+/**
+ * Apply the changes encoded in a URL fragment to the player.
+ * @param {Player} player
+ */
+export async function followLink(player, hash = location.hash) {
+  const { payload } = player.session;
+  try {
+    const { window, open } = payload;
+    await player.change(fromLink(hash, payload) ?? { chosen: {}, clicks: [], window, open });
+  } catch (error) {
+    player.note(`This link could not be used. ${/** @type {Error} */ (error).message}`);
+  }
 }

@@ -1,5 +1,6 @@
 /* Publishes the player as a global, so that a page needs only one copy. _live/stage.js reads it. */
 
+import { followLink, toLink } from "./link.js";
 import { mount, mountBlocks, themedRoot } from "./mount.js";
 import { mountPair } from "./pair.js";
 import { askAboutRun, openSetting, stagingOf, warmUp } from "./setting.js";
@@ -11,7 +12,7 @@ import { prefersStill, READING } from "./transport.js";
 /** @param {string} css */
 export function offerStage(css) {
   const distlabStage = {
-    ...{ css, mount, mountBlocks, mountPair, themedRoot, prefersStill, READING },
+    ...{ css, mount, mountBlocks, mountPair, themedRoot, prefersStill, READING, toLink, followLink },
     ...{ askAboutRun, openSetting, stagingOf, warmUp, kernelSimulator, pageSimulator, sceneCore },
   };
   Object.assign(globalThis, { distlabStage });

@@ -1,6 +1,6 @@
 /* A page that holds one scene. */
 
-import { fromLink, toLink } from "./link.js";
+import { followLink, toLink } from "./link.js";
 import { mount } from "./mount.js";
 import { pageSimulator } from "./simulator.js";
 import { escapeXml } from "./svg.js";
@@ -8,20 +8,6 @@ import { prefersStill, READING } from "./transport.js";
 
 /** @import {Player} from "./player.js" */
 /** @import {Payload} from "./session.js" */
-
-/**
- * Apply the changes encoded in the URL fragment to the player.
- * @param {Player} player
- */
-async function followLink(player) {
-  const { payload } = player.session;
-  try {
-    const { window, open } = payload;
-    await player.change(fromLink(location.hash, payload) ?? { chosen: {}, clicks: [], window, open });
-  } catch (error) {
-    player.note(`This link could not be used. ${/** @type {Error} */ (error).message}`);
-  }
-}
 
 /**
  * Keep the player and the URL fragment in sync, in both directions.

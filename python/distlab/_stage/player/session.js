@@ -1,6 +1,7 @@
 /* A scene and the reader's changes to it: chosen options, faults injected by clicks, and the time window.
  * This module does not use the DOM. */
 
+import { pythonCell } from "../../_live/literal.js";
 import { notesOf, unpackRecording } from "./recording.js";
 import { Scene } from "./scene.js";
 
@@ -230,7 +231,7 @@ export class Session {
     return { ...this.changes, clicks, window: [begin, until] };
   }
 
-  /** The line of Python that shows the same scene; empty if there is none. */
+  /** The Python that shows the same scene; empty if there is none. */
   python() {
     const { call, literals } = this.payload;
     if (!call) return "";
@@ -244,6 +245,6 @@ export class Session {
     const run = [call[0], ...Object.entries(parameters).map((pair) => pair.join("="))].join(", ") + call[1];
     const window = this.changes.window.map((time) => Number(time.toPrecision(12)));
     const inside = this.changes.open && `.component(${JSON.stringify(this.changes.open)})`;
-    return `${run}.show(window=(${window.join(", ")}))${inside}`;
+    return pythonCell(`${run}.show(window=(${window.join(", ")}))${inside}`);
   }
 }

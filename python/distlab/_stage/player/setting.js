@@ -72,9 +72,13 @@ async function withAcceptedFaults(design, setting, plan, nodePrefix) {
 
 /**
  * Return the Python call that reproduces a run, in the form that `ModelRun.about` writes.
- * @type {(setting: RunSetting, rep: number) => Partial<Opening>}
+ * @type {(setting: RunSetting, rep: number) => Promise<Partial<Opening>>}
  */
-function pythonCallOf({ model, set, seed }, rep) {
+async function pythonCallOf(setting, rep) {
+  const { model, seed } = setting;
+  // Python would derive other lengths, and move some defaults, unless the call states them.
+  const { lengths, stated } = await askAboutRun("unused", setting, 0, []);
+  const set = { ...setting.set, ...lengths, ...stated };
   const first = `("${model}", seed=${seed}`;
   return {
     call: rep ? [`dl.sweep${first}`, `, reps=${rep + 1}).replay(0, ${rep})`] : [`dl.run${first}`, ")"],
@@ -98,7 +102,7 @@ export async function openSetting(setting, rep, { key, columns = [], window = nu
   /** @type {Opening} */
   const payload = {
     ...staging,
-    ...(key ? {} : pythonCallOf(setting, rep)),
+    ...(key ? {} : await pythonCallOf(setting, rep)),
     ...{ title: model, topic: model, question: `A run of ${model}`, seed: String(seed), rep, faults, window },
     ...{ lasts: null, slowed: [], controls: [], components: [], remark: "", open: "" },
     outcome: { params: {}, result: {} },
