@@ -580,9 +580,8 @@ def test_a_walk_over_the_linked_view_of_the_front_page(site, driver, receiver, s
         hand.chooses(".dl-menus select"),
     ]
     ready = 'return document.querySelector(".storm").dataset.ready'
-    read = """const names = (runs) => JSON.stringify(runs.map(({point, y}) => [point, y.name]));
-    const rests = names(linked.chosen) === names(linked.shown.map(({run}) => run));
-    return rests && linked.stage.place.ariaBusy !== "true" && [linked.chart.querySelector("svg").ariaLabel,
+    read = """return linked.stage.place.ariaBusy !== "true" && [
+      linked.chart.querySelector("svg").ariaLabel,
       ...linked.shown.map(({rep, values}) => [rep, values]),
       ...(pair?.players ?? (pair ? [pair] : [])).map(({session}) => session.scene.moments.map((m) => m.say))]"""
     choice = "return [document.querySelector('.dl-menus select').value, linked.chosen, linked.rank]"

@@ -119,6 +119,10 @@ export class LinkedChart {
     pointer.draw(spec);
     this.chosen = this.chosen.map((run) => /** @type {Run} */ (pointer.placeOf(run)?.point.run ?? run));
     if (this.chosen.length > 0 && state() !== before) {
+      // What plays, or is about to, belongs to the old curve.
+      this.asked++;
+      this.stage.place.ariaBusy = "true";
+      this.tell();
       clearTimeout(this.following);
       this.following = setTimeout(() => this.watch(this.chosen), FOLLOW_AFTER_MS);
     }

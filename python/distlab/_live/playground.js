@@ -187,8 +187,7 @@ class Playground extends PagePanel {
     if (linkedRuns && this.current.holds(linkedRuns.key)) return linkedRuns.runs;
     const watch = linked.chosen.map(({ id }) => id).join();
     const rank = linked.rank === "median" ? "" : linked.rank;
-    const isShown = keyOfInputs(linked.chosen) === keyOfInputs(linked.shown.map(({ run }) => run));
-    if (!player || !isShown || !this.current.holds()) return { watch, rank };
+    if (!player || linked.stage.place.ariaBusy === "true" || !this.current.holds()) return { watch, rank };
     const { changes, payload } = player.session;
     return { watch, rank, scene: loadedStage().toLink(changes, payload).replace(/^#v=[^&]*&/, "") };
   }

@@ -30,8 +30,7 @@ CURVE = {"view": "curve", "x": "arrival_rate", "xs": "20,50,80", "y": "latency_p
 PANEL = "(document.querySelector('#playground')?.playground ?? document.querySelector('.dl-live').figure)"
 RESTS = f"""{PANEL}?.current.key && !document.querySelector("[data-busy], [aria-busy=true]")
   && !document.querySelector(".pg-task")?.textContent.includes("Grading")
-  && !{PANEL}.player?.unanswered && !{PANEL}.player?.root.matches(".busy")
-  && JSON.stringify({PANEL}.linked.chosen) === JSON.stringify({PANEL}.linked.shown.map(({{run}}) => run))"""
+  && !{PANEL}.player?.unanswered && !{PANEL}.player?.root.matches(".busy")"""
 SHOWN = f"""(() => {{
   const all = (selector) => [...document.querySelectorAll(selector)].filter((one) => one.checkVisibility());
   const texts = (selector) => all(selector).map((one) => one.textContent);
@@ -197,7 +196,7 @@ def test_a_link_has_the_clicks_and_the_kept_curve(opened, receiver, where):
         assert list(map(as_texts, run_pasted(page.code()))) == page.means()
     page.crash()
     shown = page.read_shown()
-    code, *captions = shown["scenes"][0]
+    code = shown["scenes"][0][0]
     assert "by_hand=true" in code and (where != "watch" or page.code() == code)
     assert receiver.visit(page.driver.current_url).read_shown() == shown
     assert receiver.driver.current_url == page.driver.current_url
@@ -209,7 +208,7 @@ def test_a_link_has_the_clicks_and_the_kept_curve(opened, receiver, where):
         assert "scene" not in dict(parse_qsl(page.driver.current_url.partition("#")[2]))
 
 
-@pytest.mark.long_walk(every=4)
+@pytest.mark.long_walk(every=3)
 @pytest.mark.parametrize("model", MODELS, ids=lambda model: model.name)
 def test_the_python_of_every_view_gives_its_figures(sender, index, model):
     entry = catalogue.entry(model)
@@ -228,8 +227,9 @@ def test_the_python_of_every_view_gives_its_figures(sender, index, model):
         page.click("[name=view][value=watch]")
         if page.value(f"{PANEL}.player.$('.targets button') !== null"):
             page.crash()
-        result = page.value(f"{PANEL}.player.session.scene.outcome.result")
-        known = {name: value for name, value in result.items() if value is not None}
+        result = page.value(f"{PANEL}.player.session.scene.result")
+        names = page.value(f"{PANEL}.player.session.payload.rerun.columns")
+        known = {name: result[name] for name in names if isinstance(result[name], int | float)}
         run = run_pasted(page.code().partition(".show(")[0])
         assert {name: run[name] for name in known} == pytest.approx(known, rel=1e-9)
 
