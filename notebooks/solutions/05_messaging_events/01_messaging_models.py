@@ -1,5 +1,7 @@
 """The conclusions of L05.01. The tests run them with the notebook's variables."""
 
+from pathlib import Path
+
 QUEUE, LOG = "messaging.queue", "messaging.partitioned_log"
 SINGLY = dict(prefetch=1, visibility_timeout=None, poison=0)
 TEN = dict(brokers=1, replication_factor=1, linger=0, partitions=10, partitioner="random")
@@ -77,3 +79,30 @@ def numbers():
     says("the mean wait is already about # ms", 1000 * ahead.sel(prefetch=10).mean("wait_mean"), to=100)
     real = [dl.measurements("rabbitmq", "prefetch", prefetch_count=n, first="consumers") for n in (1, 100)]
     says("40 messages in # s with a prefetch of 1, and in # s with", *(one[0].real for one in real))
+
+
+def edit_1():
+    wait = edited("consumers=[120, 600, 1000]", "partitions=1000").mine.mean("consumer_wait_mean")
+    says("120 consumers still leave a wait of # ms", 1000 * wait[0])
+    assert wait[1] > 0.007 > wait[2]
+
+
+def edit_2():
+    ten, fifteen, *more = edited("consumers=10", "partitions=[10, 15, 20, 100]").mine.mean(
+        "consumer_wait_mean"
+    )
+    says("partitions all give about # s", ten)
+    assert all(round(wait) == round(ten) for wait in more) and fifteen > 2 * ten
+
+
+def edit_3():
+    keyed = 'partitioner="key", partitions=10, consumers=10, zipf=[0, 0.8, 1, 1.2]'
+    wait = edited(keyed).mine.mean("consumer_wait_mean")
+    assert 1.7 < wait[1] / wait[0] < 2.5 and wait[2] > 4 * wait[0]
+
+
+def edit_own_times():
+    """To use your own processing times"""
+    Path("jobs.csv").write_text("elapsed_ms\n" + "50\n150\n" * 500)
+    mine = edited('service=dl.empirical.from_csv("jobs.csv", "elapsed_ms", unit="ms")').mine
+    assert (mine.mean("consumer_wait_mean") < 0.2).all()

@@ -1,5 +1,7 @@
 """The conclusions of L05.02. The tests run them with the notebook's variables."""
 
+from pathlib import Path
+
 QUEUE = "messaging.queue"
 ONCE, AGAIN = dict(ack="before", max_attempts=1), dict(visibility_timeout=1, sessions=1)
 pulled, pushed = crashes.mean("lost").T
@@ -75,3 +77,33 @@ def numbers():
     slowest = (1000 * runs.mean("latency_p99")[2] for runs in (resend, forget))
     says("take at least # ms if the broker sends again, against # ms.", *slowest)
     says("half a batch on average: # messages in", pulled.mean())
+
+
+def edit_1():
+    again = edited(("[0.05,", "[0.015, 0.05,"), then='again.plot(y="duplicated")').again
+    assert again.mean("duplicated")[0] > 0.98
+    says("more than once, and # % are late", 100 * again.mean("late")[0])
+
+
+def edit_2():
+    turn = edited('delay="exponential(30ms)"', warns=["overload"])
+    shares = useless(turn.again)
+    best = 1000 * turn.again.coords["visibility_timeout"][shares.argmin()]
+    says("About # ms, with # % useless", best, shares.min())
+    says("at-most-once leaves about # %", useless(turn.once))
+
+
+def edit_3():
+    overtake = ("sessions=1", 'sessions=None, dispatch="push", producers=1')
+    turn = edited('delay="exponential(30ms)"', overtake, then='again.plot(y="inversions")')
+    shares = useless(turn.again)
+    says("Only # to # % are useless", shares.min(), shares.max())
+    says("up to # % arrive after", 100 * turn.again.mean("inversions").max())
+    assert shares.max() < useless(turn.once)
+
+
+def edit_own_delays():
+    """To use the one-way delays of your own network"""
+    Path("delays.csv").write_text("delay_ms\n" + "5\n15\n" * 500)
+    turn = edited('delay=dl.empirical.from_csv("delays.csv", "delay_ms", unit="ms")')
+    assert useless(turn.again)[0] < useless(turn.once) < 2

@@ -1,6 +1,7 @@
 """The conclusions of L05.03. The tests run them with the notebook's variables."""
 
 from math import exp, factorial
+from pathlib import Path
 
 HUNDRED = emails | dict(consumers=100, prefetch=10, visibility_timeout=30, timeout=5, max_attempts=3)
 
@@ -54,3 +55,31 @@ def numbers():
     says("With batches of ten, # % of", 100 * sent.sel(batch=10).mean("duplicated"))
     says("exceeds 30 s in # % of the batches", 100 * sum(exp(-15) * 15**n / factorial(n) for n in range(10)))
     says("of work: # records here", crashes.sel(commit_interval=5).mean("duplicates_per_crash"))
+
+
+def safe_timeout(turn):
+    return min(turn.mine.coords["visibility_timeout"][turn.mine.mean("duplicated") < 0.001])
+
+
+def edit_1():
+    long_tail = edited('service="lognormal(mean=2s, scv=10)"')
+    says("Only # s, where # s was enough", safe_timeout(long_tail), safe_timeout(edited()))
+
+
+def edit_2():
+    mine = edited("crash_rate=0.002").mine
+    p99 = mine.mean("latency_p99")
+    says("up to # s. At 45 s it is # s", p99[-1], p99[2])
+    assert mine.mean("duplicated")[2] < 0.001
+
+
+def edit_3():
+    before, after = (edited(*change).mine.mean("duplicated")[1] for change in ([], ["lock_renewal=300"]))
+    assert 0.4 < after / before < 0.6
+    assert not edited("lock_renewal=300", "prefetch=1").mine.mean("duplicated").any()
+
+
+def edit_own_times():
+    """To find the timeout for your own work"""
+    Path("jobs.csv").write_text("elapsed_ms\n" + "1000\n4000\n" * 500)
+    assert safe_timeout(edited('service=dl.empirical.from_csv("jobs.csv", "elapsed_ms", unit="ms")')) == 45

@@ -1,5 +1,7 @@
 """The conclusions of L05.04. The tests run them with the notebook's variables."""
 
+from pathlib import Path
+
 LOG = "messaging.partitioned_log"
 APP = dict(scenario="processor", isolation="read_committed", consumer_restart="4ms")
 ZOMBIE = dict(**APP, commit="txn", zombie=True)
@@ -79,3 +81,36 @@ def check_zombies_are_fenced():
 
 def numbers():
     says("is sent again: # e-mails after 25 orders", mails[24])
+
+
+def edit_1():
+    often, rarely = edited().mine, edited("consumer_crash_rate=0.02").mine
+    sizes, rates, calmer = often.coords["poll_records"], often.mean("effect_rate"), rarely.mean("effect_rate")
+    says("About # orders, with # a second", sizes[rates.argmax()], rates.max())
+    says("With rarer crashes it is about #", sizes[calmer.argmax()])
+    assert calmer[-1] > 0.9 * calmer.max()
+
+
+def edit_2():
+    careless = 'sink="topic", isolation="read_uncommitted"'
+    with_it, without = (
+        edited(careless, *more).mine.mean("effects_repeated") for more in ([], ['commit="after"'])
+    )
+    assert (abs(with_it[2:] / without[2:] - 1) < 0.3).all()
+
+
+def edit_3():
+    def harm(sink):
+        mine = edited(sink, "poll_records=[1, 3, 10]").mine
+        return mine.mean("effects_repeated").any(), mine.mean("effects_lost").any()
+
+    assert harm('sink="database_first"') == (True, False)
+    assert harm('sink="database_last"') == (False, True)
+    assert harm('sink="database_with_offset"') == (False, False)
+
+
+def edit_4():
+    Path("handler.csv").write_text("ms\n" + "5\n15\n" * 500)
+    mine = edited('service=dl.empirical.from_csv("handler.csv", "ms", unit="ms")').mine
+    rates, repeated = mine.mean("effect_rate"), mine.mean("effects_repeated")
+    assert rates[0] < 0.6 * rates.max() and repeated[0] < repeated[rates.argmax()] / 5

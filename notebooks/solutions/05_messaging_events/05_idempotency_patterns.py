@@ -84,3 +84,40 @@ def numbers():
     says("setting leaves # % of", 100 * setting.mean("wrong_accounts"))
     says("of the accounts wrong, by # dollars in", setting.mean("ledger_error"))
     says("but by only # dollars", adding.mean("ledger_error"))
+
+
+def edit_shuffle():
+    """Shuffle or repeat the events as you like."""
+    late = ('("A", 2, 2), ("A", 3, 3)', '("A", 3, 3), ("A", 1, 1)')
+    assert edited(late, cell="import sqlite3").output.strip().endswith("ignored. The row is ('A', 3, 3)")
+
+
+def edit_1():
+    sooner, later = (
+        edited(*change).mine.mean("ledger_error") for change in (['duplicate_delay="exponential(10s)"'], [])
+    )
+    # Adding errs by a dollar in 100 deposits, and the error of setting stays level.
+    says(
+        "At about # deposits instead of about #, because",
+        100 * sooner[0, -1],
+        100 * later[0, -1],
+        to=10_000,
+    )
+    says("falls to about # dollars", sooner[0, -1], to=50)
+
+
+def edit_2():
+    mine = edited("reorder=0.01", 'operation=["set", "cas", "add_if_newer", "upsert"]').mine
+    plain, swapped, *others = mine.sel(commands=30_000).mean("ledger_error")
+    says("# dollars of error in 30,000", swapped, to=1000)
+    says("against about # for a plain set", plain, to=100)
+    assert max(others) < plain
+
+
+def edit_3():
+    expiring = 'operation="add", store="window", commands=30_000'
+    errors = edited(expiring, "dedup_window=[100, 300]").mine.mean("ledger_error")
+    assert errors[0] > 5 and errors[1] < 0.5
+    long_tail = 'duplicate_delay="lognormal(median=30s, sigma=2)"'
+    hour, day = edited(expiring, long_tail, "dedup_window=[3600, 86_400]").mine.mean("ledger_error")
+    assert 1 < hour < 10 and day == 0

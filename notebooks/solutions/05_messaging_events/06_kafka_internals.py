@@ -1,5 +1,7 @@
 """The conclusions of L05.06. The tests run them with the notebook's variables."""
 
+from pathlib import Path
+
 from distlab.lesson.graders import topic_settings
 
 LOG = "messaging.partitioned_log"
@@ -94,3 +96,31 @@ def numbers():
     says("(the diamonds) lost #. With", real[0].real)
     crash = dl.measurements("kafka", "broker_crash", "longest_write", acks="all")[0]
     says("Kafka, the longest write took # s. A", crash.real)
+
+
+def edit_1():
+    assert not edited().mine.sel(fault=[4, 8]).mean("records_lost").any()
+    lost = edited("broker_session=2").mine.sel(fault=4, acks="acks=1").mean("records_lost")
+    says("fault of 4 s loses about # records", lost, to=10)
+
+
+def edit_2():
+    waits = edited(then='mine.plot(y="latency_max")').mine.sel(acks="acks=all").mean("latency_max")
+    assert (abs(waits - [4, 8, 12, 20, 30, 30]) < 1).all()
+
+
+def edit_3():
+    def slowest(*changes):
+        turn = edited(('"isolate", node=0', '"clog", node=1'), *changes, then='mine.plot(y="latency_max")')
+        return turn.mine.sel(acks="acks=all").mean("latency_max")
+
+    says("# s instead of up to # s", slowest("replica_lag_max=2").max(), slowest().max())
+    assert (abs(slowest("replica_lag_max=2", "min_insync=3") - [4, 8, 12, 20, 40, 60]) < 1).all()
+
+
+def edit_own_settings():
+    """To put your own settings through a set of standard failures"""
+    Path("server.properties").write_text("default.replication.factor=3\nmin.insync.replicas=2\n")
+    Path("producer.properties").write_text("acks=1\n")
+    study = 'print(dl.whatif_kafka("server.properties", "producer.properties"))'
+    assert "acks=all" in edited(then=study).output

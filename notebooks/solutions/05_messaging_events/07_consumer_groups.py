@@ -1,5 +1,7 @@
 """The conclusions of L05.07. The tests run them with the notebook's variables."""
 
+import numpy as np
+
 from distlab.lesson.graders import sticky_assignor
 
 LOG = "messaging.partitioned_log"
@@ -109,3 +111,31 @@ def numbers():
     says("more than the newcomer's share, #. The diamonds", by_sticky)
     says("left such partitions unread for # s. At", pause.real)
     says("the topic, it then repeated # records on", again.real)
+
+
+def edit_1():
+    def crossing(seconds):
+        mine = edited(f"heartbeat_interval={seconds}").mine
+        eager, cooperative = mine.mean("pause_time")
+        return np.interp(0, eager - cooperative, mine.coords["assign_cost"])
+
+    says("cross near # s, # s and # s", *map(crossing, (1, 3, 10)))
+
+
+def edit_2():
+    eager, cooperative = edited(('y="pause_time"', 'y="longest_pause"')).mine.mean("longest_pause")
+    assert np.allclose(cooperative - eager, 3, atol=0.3)
+
+
+def edit_3():
+    crash = 'group_change="crash", consumer_restart=None'
+    usual, shorter = (edited(crash, *more).mine.mean("pause_time") for more in ([], ["session_timeout=10"]))
+    says("it saves # s on the average", (usual - shorter).mean())
+    says("the protocol at most # s", (usual[0] - usual[1]).max())
+
+
+def edit_4():
+    restart = 'group_change="restart", consumer_restart=30'
+    usual = edited(restart).mine.mean("longest_pause")
+    kept = edited(restart, "static_members=True", warns=["flat_axis"]).mine.mean("longest_pause")
+    says("from # to # s to at least # s", usual.min(), usual.max(), kept.min())

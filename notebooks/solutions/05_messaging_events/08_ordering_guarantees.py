@@ -1,5 +1,7 @@
 """The conclusions of L05.08. The tests run them with the notebook's variables."""
 
+from pathlib import Path
+
 from distlab.lesson.graders import reordered_orders
 
 LOG = "messaging.partitioned_log"
@@ -77,3 +79,38 @@ def check_idempotent_order():
 def numbers():
     says("two or more in flight, about # % of", 100 * errors.mean("batches_overtaken")[-1])
     says("With one key, # % of", 100 * pool.mean("inversions")[0])
+
+
+def edit_1():
+    rates = edited("batch_bytes=[16_384, 24_000]").mine.sel(max_in_flight=1).mean("throughput")
+    says("carries # records a second", rates[0])
+    assert rates[1] > 480
+
+
+def edit_2():
+    def overtaken(*changes):
+        return edited(('y="throughput"', 'y="batches_overtaken"'), *changes).mine.mean("batches_overtaken")[
+            -1
+        ]
+
+    usual = overtaken()
+    assert 7 < usual / overtaken("arrival_rate=2, duration=2000") < 15
+    assert overtaken("arrival_rate=2, duration=2000", 'delay="1ms"') < usual / 50
+
+
+def edit_3():
+    broken = ("produce_errors=0.01", "disconnects=0.01")
+    one = edited(broken).mine.sel(max_in_flight=1)
+    five = edited(broken, "idempotence=True").mine.sel(max_in_flight=5)
+    assert (
+        one.mean("batches_overtaken") == five.mean("records_duplicated") == 0 < one.mean("records_duplicated")
+    )
+    assert 0.2 < one.mean("throughput") / five.mean("throughput") < 0.3
+
+
+def edit_own_settings():
+    """To see what your own producer reorders"""
+    Path("server.properties").write_text("default.replication.factor=3\n")
+    Path("producer.properties").write_text("enable.idempotence=false\n")
+    study = 'print(dl.whatif_kafka("server.properties", "producer.properties"))'
+    assert "enable.idempotence=true" in edited(then=study).output

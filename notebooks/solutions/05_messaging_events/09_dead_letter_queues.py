@@ -77,3 +77,22 @@ def numbers():
     (loop,) = dl.measurements("rabbitmq", "crash_loop", prefetch_count=50)
     says("attempts, the consumer completes only # of the", ordered.mean("goodput")[3])
     says("two attempts, nine crashes made # good messages", loop.real)
+
+
+def edit_1():
+    p99 = edited(then='mine.plot(y="latency_p99")', warns=["overload"]).mine.mean("latency_p99")
+    says("the p99 is # s, and still # s", p99[2], p99[-1])
+
+
+def edit_2():
+    says("only # updates a second complete", edited("zipf=2", warns=["overload"]).mine.mean("throughput")[-1])
+
+
+def edit_3():
+    def set_aside(*more):
+        return edited("poison=0, dependency_outage=30", *more).mine.mean("good_dead_letters")
+
+    counts = set_aside()
+    says("Fewer: # with one session", counts[0])
+    says("and # with a hundred, because", counts[-1], to=10)
+    assert set_aside("redelivery_growth=2").all() and not set_aside("redelivery_growth=3").any()

@@ -79,3 +79,22 @@ def numbers():
     says("With 11 services, # % of", 100 * events.mean("uninformed_fraction")[-1])
     says("it peaks at about # orders", np.mean([peak(4, seed) for seed in range(4)]), to=100)
     says("= # % of the traces", 100 * 0.98**11)
+
+
+def edit_1():
+    mine = edited().mine
+    late = mine.mean("late")
+    assert np.allclose(late, 0.06 / (1 - mine.coords["arrival_rate"] / 10), rtol=0.1)
+    says("reaches # % at nine", 100 * late[-1])
+
+
+def edit_2():
+    mine = edited("arrival_rate=[1, 9], deadline=[51, 52, 59, 60]").mine
+    quiet, busy = (min(mine.coords["deadline"][late <= 0.01]) for late in mine.mean("late"))
+    says("(2) # s, against # s", busy, quiet)
+
+
+def edit_3():
+    mine = edited("retention=30").mine
+    assert np.allclose(mine.mean("late") / edited().mine.mean("late"), 0.5, atol=0.1)
+    says("loses # % of all", 100 * mine.mean("lost_share").mean())

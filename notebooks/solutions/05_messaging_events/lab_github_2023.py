@@ -75,3 +75,9 @@ def check_threshold():
     system = lab.system
     batch = system["poll_cost"] + 8 * system["service"] * system["poll_records"]
     assert abs(lab._tipping_point / batch - 1) < 0.01
+
+
+def edit_threshold():
+    """Extend this sweep"""
+    tried = edited(("[10, 90]", "[10, 20, 30, 45, 60, 90]"), cell="tried = ").tried
+    assert tried.mean("rebalances")[0] > 0 == tried.mean("rebalances")[-1]
