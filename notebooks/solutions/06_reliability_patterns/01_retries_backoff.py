@@ -113,3 +113,41 @@ def numbers():
     says("the database gets # calls", capped.mean("amplification").max())
     real = (dl.measurements("web_stack", "outage", "recovery_time", attempts=k)[0].real for k in (1, 3))
     says("recovered in # s with one attempt, and in # s", *real)
+
+
+def edit_kinds_of_retry():
+    """Change the code: retry only after a rejection"""
+
+    def served(kind):
+        only = ("if number < max_attempts:", f"if number < max_attempts and {kind}:")
+        return edited(only, "arrival_rate=[600]", ("reps=10", "reps=2"), cell="def retry_storm").built.mean(
+            "success_ratio"
+        )
+
+    assert served("failed_at == now") > 0.8 and served("failed_at > now") < 0.4
+
+
+def edit_own_budget():
+    """If you give `__init__` a further argument"""
+    solved = (
+        'code = lesson.key["tasks"][task.name]["answer"].replace("+ 0.1", "+ self.share")\n'
+        'exec(code.replace("True):", "True, share=0.1):\\n        self.share = share"))\n'
+    )
+    shares = 'swept={"retry.share": [0.1, 0.5, 1, 2]}'
+    recovered = edited(("yours = ", f"{solved}yours = "), shares, cell="yours = ").yours.mean("recovered")
+    assert recovered[0] == 1 and recovered[-1] == 0
+
+
+def edit_1():
+    def attempts(change):
+        return edited("clients=[1000, 10_000]", change).mine.mean("attempts_per_request")
+
+    small, lasting = attempts("retry=RetryBucket(size=1)"), attempts("retry=RetryBucket, duration=50")
+    assert abs(small[0] - lasting[0]) < 0.03 and small[1] < lasting[1] - 0.05
+
+
+def edit_2():
+    mine = edited("error_probability=0.05", then='mine.plot(y="success_ratio")').mine
+    served = mine.sel(retry="retry breaker").mean("success_ratio")
+    says("so only # % of the calls succeed", 100 * served[-1])
+    assert served[0] > 0.99

@@ -1,5 +1,7 @@
 """The conclusions of L06.02. The tests run them with the notebook's variables."""
 
+from pathlib import Path
+
 GRAPH = "services.graph"
 chain = dict(topology=dl.table([web, search, index]), max_attempts=1, backoff=None)
 chain |= dict(crowd=1, arrival_rate=0.01, jobs=2, seed=1)
@@ -90,3 +92,35 @@ def numbers():
     says("Today, about # % of the users", served["today"])
     says("raises that to # %", served["deadline"])
     says("lowers it to # %", served["short timeout"])
+
+
+def edit_own_durations():
+    """If you have the durations of its calls"""
+    Path("calls.csv").write_text("duration\n" + ("50\n" * 19 + "3000\n") * 50)
+    served = (
+        edited(("# durations =", "durations ="), "reps=2")
+        .mine.sel(deadline_propagation="cancel")
+        .mean("success_ratio")
+    )
+    assert served[2] > 0.99 and served[-1] < 0.96
+
+
+def edit_1():
+    mine = edited("workers=[4, 5, 10, 12]", "reps=3").mine
+    without, cancelling = (
+        mine.sel(deadline_propagation=rule).mean("success_ratio").max(axis=1) for rule in ("none", "cancel")
+    )
+    assert cancelling[0] < 0.95 < cancelling[1] and without[2] < 0.95 < without[3]
+
+
+def edit_2():
+    none, check, cancel = (
+        edited(('"none", "cancel"', '"none", "check", "cancel"')).mine.mean("success_ratio").T
+    )
+    gained = (check - none) / (cancel - none)
+    assert gained[5] > 0.7 and (gained[:5] > 0.3).all() and (gained[:5] < 0.55).all()
+
+
+def edit_3():
+    served = edited('durations="uniform(100ms, 300ms)"').mine.mean("success_ratio")
+    assert (served <= served[-1]).all()

@@ -100,3 +100,29 @@ def numbers():
     says("the breaker refuse # % of all", 100 * small.mean("refused"))
     says("for all replicas, # % fail", lost_shared)
     says("only its trial calls: # %", lost_each)
+
+
+def edit_own_window():
+    """The arguments of `__init__` can be swept too"""
+    solved = ("yours = ", 'exec(lesson.key["tasks"][task.name]["answer"])\nyours = ')
+    yours = edited(solved, 'swept={"timeout": 1, "breaker.window": [10, 300]}', cell="yours = ").yours
+    small, large = yours.mean("success_ratio")
+    assert small > 0.99 and large < 0.95
+
+
+def edit_1():
+    divided = ("workers=40, queue=200", "replicas=10, workers=4, queue=20"), 'state_per="caller"'
+    assert abs(edited(*divided).mine.mean("success_ratio").mean() - 0.8) < 0.03
+    assert edited(*divided, "breaker_window=10, breaker_trials=1").mine.mean("success_ratio").min() > 0.99
+
+
+def edit_2():
+    served = edited("breaker_trials=100").mine.mean("success_ratio")
+    assert served[0] < served[-1] - 0.01
+
+
+def edit_3():
+    no_fault = ('faults=dl.faults(dl.fault("pause", node="Reviews", at="10s", lasts="15s")),', "")
+    slowed = no_fault, "breaker_wait=5", ("workers=100", 'workers=100, service="900ms"')
+    assert edited(*slowed).mine.mean("success_ratio") < 0.01
+    assert edited(*slowed, 'breaker_slow_call="500ms"').mine.mean("success_ratio") > 0.99

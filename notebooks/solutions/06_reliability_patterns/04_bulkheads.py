@@ -86,3 +86,35 @@ def numbers():
     says("you need # places", dl.formulas.erlang_b_servers(load=5, loss=0.01))
     says("one shared pool needs #", dl.formulas.erlang_b_servers(load=50, loss=0.01))
     says("like this one need # places", 10 * dl.formulas.erlang_b_servers(load=5, loss=0.01))
+
+
+def edit_shared_pool():
+    """Each bulkhead needs such a reserve"""
+    says("one shared pool needs #", dl.formulas.erlang_b_servers(load=50, loss=0.01))
+
+
+def good_limits(*changes):
+    """The limits that serve nearly all other requests, and nearly all invoices outside the fault."""
+    mine = edited(*changes).mine
+    others, invoices = mine.mean("high_success_ratio"), mine.mean("low_success_ratio")
+    return list(mine.coords["bulkhead_limit"][(others > 0.99) & (invoices > invoices.max() - 0.02)])
+
+
+def edit_1():
+    limits = good_limits()
+    says("From about # to #", limits[0], limits[-1])
+    says("only about # is left", *good_limits("arrival_rate=400"))
+
+
+def edit_2():
+    def others(*more):
+        waits = ("timeout=None", "timeout=[1, 2, 3, 5]")
+        return edited(waits, "bulkhead_limit=40", *more).mine.mean("high_success_ratio")
+
+    assert list(others() > 0.99) == [True, True, False, False]
+    assert others("low_priority_share=0.2").max() < 0.95
+
+
+def edit_3():
+    divided = ("workers=40", "replicas=4, workers=10")
+    assert good_limits(divided, 'state_per="caller", bulkhead_limit=range(1, 11)')[0] in (4, 5)

@@ -1,5 +1,7 @@
 """The conclusions of L06.05. The tests run them with the notebook's variables."""
 
+from pathlib import Path
+
 import numpy as np
 
 from distlab.lesson.graders import admission_rule, own_admission
@@ -100,3 +102,44 @@ def numbers():
         answers,
         to=5,
     )
+
+
+def edit_codel_in_the_sale():
+    """try that in the cell above"""
+    usual, busier = (
+        edited(*change, cell="by_wait = ").by_wait.mean("goodput")[-1]
+        for change in ([], ["arrival_rate=400"])
+    )
+    assert busier < 10 and usual > 15
+
+
+def edit_1():
+    def serves_both(*changes):
+        browsing = edited(*changes).mine.mean("low_success_ratio")
+        checkouts = edited("arrival_rate=400", *changes).mine.mean("high_success_ratio")
+        return (browsing > 0.99) & (checkouts > 0.99)
+
+    assert not serves_both().any() and serves_both("queue=45, shed_threshold=[25, 29]")[0]
+
+
+def edit_2():
+    costly_sale = 'arrival_rate=400, shed_threshold=[10, 20], reject_cost="0.5ms"'
+    once, thrice = (
+        edited(costly_sale, *more).mine.mean("high_success_ratio") for more in ([], ["max_attempts=3"])
+    )
+    says("that only # % succeed", 100 * thrice[0])
+    assert (thrice < once).all()
+
+
+def edit_3():
+    uneven = 'arrival_rate=400, service="lognormal(mean=10ms, scv=4)", shed_threshold=10, queue=[30, 60]'
+    twenty, fifty = edited(uneven).mine.mean("high_success_ratio")
+    says("With 20, # % of the checkouts", 100 * twenty)
+    assert fifty > 0.99
+
+
+def edit_own_times():
+    """To use the times of your own server"""
+    Path("requests.csv").write_text("duration\n" + "5\n15\n" * 500)
+    mine = edited('service=dl.empirical.from_csv("requests.csv", "duration", unit="ms")').mine
+    assert mine.mean("low_success_ratio")[0] < 0.9 and mine.mean("low_success_ratio")[-1] > 0.99

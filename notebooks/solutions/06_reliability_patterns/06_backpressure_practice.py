@@ -1,5 +1,7 @@
 """The conclusions of L06.06. The tests run them with the notebook's variables."""
 
+from pathlib import Path
+
 from distlab._base import notices
 
 FLOW = "queueing.flow_control_pipeline"
@@ -84,3 +86,33 @@ def numbers():
     says("they deliver only # items a second", window.sel(rtt=0.1).mean("throughput"))
     says("memory_peak reaches # MB", push.mean("memory_peak").max() / 1e6)
     says("against # kB with credits", window.mean("memory_peak").max() / 1000)
+
+
+def edit_1():
+    for change, in_flight in ([], 25), (['rtt="100ms"'], 50):
+        mine = edited(*change).mine
+        rest = mine.coords["credits"][:, None] * (1 - mine.coords["replenish"])
+        assert ((mine.mean("throughput") > 490) == (rest >= in_flight)).all()
+
+
+def edit_2():
+    even, uneven = (
+        edited(*change).mine.mean("throughput") for change in ([], ['service="lognormal(mean=2ms, scv=20)"'])
+    )
+    says("falls from # to # items", even[1, 0], uneven[1, 0])
+    assert (uneven / even).min() == uneven[1, 0] / even[1, 0]
+
+
+def edit_3():
+    one, four = (
+        1000 * edited(*more, then='mine.plot(y="latency_mean")').mine.mean("latency_mean")[:, 0]
+        for more in ([], ["stages=4"])
+    )
+    says("takes # ms instead of # ms, and # ms with four", one[-1], one[2], four[-1])
+
+
+def edit_own_times():
+    """To size your own consumer"""
+    Path("handler.csv").write_text("ms\n" + "2\n6\n" * 500)
+    mine = edited('service=dl.empirical.from_csv("handler.csv", "ms", unit="ms")').mine
+    assert abs(mine.mean("throughput").max() - 250) < 10

@@ -94,3 +94,33 @@ def numbers():
     says("but only # % get a full page", full[LOADS.index(160)])
     says("Without the dimmer, # %", 100 * rigid.sel(arrival_rate=160).mean("success_ratio"))
     says("it costs # % of the users", 100 - full[LOADS.index(95)])
+
+
+def edit_1():
+    usual, busier = pages_served(), pages_served("arrival_rate=180")
+    says("it serves only # %", busier[3])
+    assert usual[3] > 99 > usual[4] and busier[1] > 99
+
+
+def edit_2():
+    best = [edited(f"degraded_utility={worth}").mine.mean("utility").argmax() for worth in (0.5, 0.6)]
+    assert best == [4, 3]
+
+
+def edit_3():
+    reacting = (
+        ("allow(self, random)", "allow(self, in_flight)"),
+        ("random.random() < self.share", "in_flight < 20 * self.share"),
+    )
+    assert pages_served(*reacting, ("120ms", "600ms"))[2] > 99.9
+    says("the random flag serves # %", pages_served(("120ms", "600ms"))[2])
+
+
+def edit_stage():
+    """plays your flag on the stage"""
+    assert "scene of services.graph" in edited(then='mine.show({"breaker.share": 0.5})').output
+
+
+def pages_served(*changes):
+    """In per cent, for the shares 0, 0.2, 0.4, 0.5, 0.6, 0.8 and 1."""
+    return 100 * edited(*changes).mine.mean("success_ratio")

@@ -1,5 +1,7 @@
 """The conclusions of L06.08. The tests run them with the notebook's variables."""
 
+from pathlib import Path
+
 import numpy as np
 
 STORE = "queueing.fanout_latency"
@@ -89,3 +91,42 @@ def numbers():
     says("when about # % of the calls are late", 100 * normal.mean("extra_load"))
     alone = dl.sweep(STORE, service=hedge_settings.CALLS, fanout=1, jobs=30_000, reps=4, seed=1)
     says("of work and the p95 is # ms", 1000 * alone.mean("latency_p95"))
+
+
+def edit_giving_up():
+    """Change the code: give up on a late call"""
+    turn = edited(("min(latency, hedge_after + copy)", "hedge_after + copy"), cell="def hedged_calls")
+    hedging, retrying = (
+        1000 * runs.sel(correlation="independent").mean("latency_p999") for runs in (turn.engine, turn.built)
+    )
+    says("rises from # ms to # ms", hedging[1], retrying[1])
+    assert np.allclose(retrying[2:], hedging[2:], rtol=0.05)
+
+
+def edit_own_times():
+    """For your own service, replace `times`"""
+    Path("calls.csv").write_text("ms\n" + ("10\n" * 99 + "500\n") * 100)
+    p99 = edited('times=dl.empirical.from_csv("calls.csv", "ms", unit="ms")').mine.mean("latency_p99")
+    assert np.allclose(p99[2:], [0.03, 0.04, 0.06, 0.11, 0.21], rtol=0.05)
+
+
+def edit_1():
+    def best_delay(budget):
+        mine = edited(budget, warns=["setting"]).mine
+        return 1000 * mine.coords["hedge_after"][mine.mean("latency_p99").argmin()]
+
+    says("delay copies # %", 100 * edited(then='mine.plot(y="extra_load")').mine.mean("extra_load")[0])
+    says(
+        "is # ms with a budget of 0.05, and # ms",
+        best_delay("hedge_budget=0.05"),
+        best_delay("hedge_budget=0.2"),
+    )
+
+
+def edit_2():
+    never = ('"200ms"]', '"200ms", None]')
+    one, two = (
+        1000 * edited(never, partial).mine.mean("latency_p99") for partial in ("wait_for=29", "wait_for=28")
+    )
+    says("the p99 is # ms. With 28, it is # ms", one[-1], two[-1])
+    assert two[3] > 0.9 * two[-1]

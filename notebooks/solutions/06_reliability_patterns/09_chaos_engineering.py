@@ -77,3 +77,26 @@ def numbers():
     says("only # % of the experiments find the harm", power[0])
     says("After ten minutes, # %", power[-2])
     says("# % of all pages are still served", 100 * widened.sel(low_priority_share=0.1).mean("success_ratio"))
+
+
+def edit_1():
+    usual, strict = (100 * edited(*change).mine.mean("significant") for change in ([], ["bonferroni=True"]))
+    says("false alarms fall from # % to # %", usual[-1], strict[-1])
+    assert strict.max() < 6
+
+
+def edit_2():
+    mild_harm, severe = (
+        edited("bonferroni=True", fault, then='mine.plot(y="harmed")').mine.sel(looks=[1, 20])
+        for fault in ('fault="error_probability=0.08"', 'fault="error_probability=0.3"')
+    )
+    says("falls from # % with one look to # %", *100 * mild_harm.mean("significant"))
+    says("the harm only from # requests to #", *mild_harm.mean("harmed"))
+    says("the harm falls from # requests to #", *severe.mean("harmed"))
+    assert (severe.mean("significant") == 1).all()
+
+
+def edit_3():
+    harm = 'fault="error_probability=0.08", looks=1'
+    twice, four_times = edited(harm, "leakage=0.5, runs=[40, 80]").mine.mean("significant")
+    assert twice + 0.1 < four_times and abs(four_times - edited(harm).mine.mean("significant")) < 0.05

@@ -75,3 +75,45 @@ def numbers():
     says("The run fails at # s", broken.broken_at)
     says("fails after # steps, of which only # are", search.found_length, len(search.schedule))
     says("reveals only # of the 6 faults", noticed[0].sum())
+
+
+FOUR_BUGS = (
+    'bug=["heartbeat_commit_not_clamped", "accept_stale_term_append",'
+    ' "skip_log_up_to_date_check", "retry_without_session"]'
+)
+
+
+def edit_elapsed():
+    """To see how soon each signal reacts"""
+    turn = edited(('y="refuted"', 'y="elapsed"'), cell="troubles = ")
+    assert list(turn.seen.sel(signal="errors").mean("elapsed")) == [10, 120, 120, 120, 120, 120]
+
+
+def edit_witness():
+    """To watch it, call `search.show()`"""
+    assert "step 0 to step 8" in edited(cell="search = ", then="search.show()").output
+
+
+def edit_1():
+    def best_lengths(*change):
+        mine = edited(*change).mine
+        return mine.coords["length"][mine.mean("violations").argmax(axis=0)]
+
+    says("most often at # s, and the repeated retry at # s", *best_lengths())
+    assert list(best_lengths('election_timeout="400ms"')) == [0.5, 0.5]
+
+
+def edit_2():
+    shares = edited(also('"degrade", amount=0.2'), FOUR_BUGS).mine.sel(length=0.5).mean("violations")
+    says("the wrong commit in # of 100", 100 * shares[0])
+    assert shares.min() == shares[0] > 0
+
+
+def edit_3():
+    rough = also('"degrade", amount=0.5'), ("0.05, 0.1, 0.2, 0.3, 0.5, 1, 2", "0.3, 0.5"), "reps=400"
+    shares = edited(*rough, FOUR_BUGS, "clients=0").mine.mean("violations")
+    assert list(shares.any(axis=0)) == [True, True, True, False] and shares.max() < 0.05
+
+
+def also(fault):
+    return "lasts=length))", f'lasts=length), dl.fault({fault}, node="each", every="1s", lasts=length))'

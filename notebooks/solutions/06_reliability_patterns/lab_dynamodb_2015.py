@@ -125,3 +125,20 @@ def check_threshold_without_the_engine():
     for factor, tips in ((0.92, False), (1.08, True)):
         shares = sorted(share_still_out(lab, factor * lab._tipping_point, random.Random(k)) for k in range(5))
         assert (shares[2] > 0.5) == tips
+
+
+def edit_other_days():
+    """The memberships stay large"""
+
+    def down(change):
+        return edited(change, cell="trouble = ").mine.unavailability
+
+    assert down('trouble={"faults": None, "loss": 0.01}') < 0.01
+    assert down('trouble={"faults.0.lasts": 30}') > 0.5
+    assert down('design=lab.design({"max_attempts": 10})') > 0.5
+
+
+def edit_threshold():
+    """Find the mean time to build a membership"""
+    added = ("[lab.work / 4, lab.work]", "[lab.work / 4, 0.9 * lab._tipping_point, 1.1 * lab._tipping_point]")
+    assert list(edited(added, cell="growth = ").growth.mean("still_out") > 0.5) == [False, False, True]
