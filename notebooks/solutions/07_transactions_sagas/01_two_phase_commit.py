@@ -88,3 +88,23 @@ def numbers():
     says("for the whole repair: # s", sales.mean("hot_outage", per_run=True))
     says("they are held for # ms, so one row can take at most # orders", steady[0], 1000 / steady[0])
     says("with 16, it is # ms", varying[-1])
+
+
+NO_CRASH = ('crash_role="coordinator", crash_step="log_commit", restart=[1, 2, 4, 8],', "")
+
+
+def edit_1():
+    assert edited('termination="none"', warns=["event"]).mine.mean("unresolved").all()
+    mine = edited('termination="none"', 'crash_step="send_commit"').mine
+    assert np.allclose(mine.mean("hot_outage"), mine.coords["restart"], atol=0.3)
+
+
+def edit_2():
+    served = edited(NO_CRASH, "delay=[0.001, 0.03, 0.05, 0.1]").mine.mean("success_ratio")
+    assert served[1] > 0.999 and served[2] > 0.98 and served[3] < 0.96
+
+
+def edit_3():
+    both = 'protocol=["presumed_abort", "presumed_commit"], vote_no=[0, 0.05, 0.15, 0.3]'
+    aborting, committing = edited(NO_CRASH, both).mine.mean("forced_writes")
+    assert list(committing < aborting) == [True, True, False, False]

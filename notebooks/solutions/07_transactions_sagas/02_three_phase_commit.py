@@ -82,3 +82,24 @@ def check_two_phases_stay_consistent():
 def numbers():
     held = 1000 * costs.mean("lock_time_mean")
     says("held for # ms instead of # ms. Paxos Commit holds them for # ms", *held[[1, 0, 2]])
+
+
+def edit_1():
+    for count in edited("node=0").mine.mean("inconsistent"):
+        assert abs(count - 0.9) < 0.1
+
+
+def edit_2():
+    shortest, *longer = edited("node=3").mine.mean("inconsistent")
+    assert shortest > 0 and not any(longer)
+
+
+def edit_3():
+    sizes = "participants=[2, 10], timeout=0.2"
+    says(
+        "grows from # to # orders",
+        *edited(sizes, 'delay="lognormal(mean=10ms, scv=0.5)"').mine.mean("inconsistent"),
+    )
+    few, many = edited(sizes).mine.mean("inconsistent")
+    says("it stays at #", few)
+    assert few == many

@@ -90,3 +90,26 @@ def numbers():
     says("In # of these cases", locks.mean("aborted_reads")[0])
     says("but # attempts have to wait", locks.mean("lock_waits")[1])
     says("and # orders give up", locks.mean("conflicts")[1])
+
+
+def edit_1():
+    slow_check = ('fraud = dict(step_time="100ms"', 'fraud = dict(step_time="2s"')
+    before, after = (edited(*change).mine.mean("exposure_mean") for change in ([], [slow_check]))
+    says("it stays near # s", after[0])
+    says("grows from # s to # s", before[1], after[1])
+
+
+def edit_2():
+    served = 100 * edited('isolation="semantic_lock"', "retries=3, keys=[3, 30, 100]").mine.mean(
+        "success_ratio"
+    )
+    says("only # to # % of the orders complete, instead of # %", *sorted(served[:, 0]), served[:, 2].mean())
+    assert (served[:, 1] > served[:, 2] - 2).all()
+
+
+def edit_3():
+    lossy_locks = 'isolation="semantic_lock", retries=3, loss=0.001, timeout="30s", duration=[100, 1000]'
+    mine = edited(lossy_locks, 'style=["orchestration", "choreography"]').mine
+    with_timeouts, without = (mine.sel(style=name).mean("success_ratio") for name in mine.coords["style"])
+    assert (abs(with_timeouts[:, 0] - with_timeouts[:, 1]) < 0.05).all()
+    assert (without[:, 1] < 0.5).all() and (without[:, 0] > 0.6).all()

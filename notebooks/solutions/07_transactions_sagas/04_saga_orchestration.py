@@ -64,3 +64,26 @@ def check_no_crash_leaves_a_saga_stuck():
 
 def numbers():
     says("of nearly every running saga: # steps at", log_alone.sel(load=20).mean("repeats"))
+
+
+def edit_1():
+    served = edited("timeout=[0.1, 0.2]").mine.mean("success_ratio")
+    says("at 0.1 s, # % fail", 100 - 100 * served[0])
+    assert served[1] > 0.99
+    failed = 100 - 100 * edited(("0 if attempt <= 3 else None", "None")).mine.mean("success_ratio")
+    says("Without retries, # % fail at 0.5 s, and lost messages cost # %", failed[0], failed[-1])
+
+
+def edit_2():
+    backlog = 'workers=25, crash_at="3s", restart="10s"'
+    served = edited(backlog).mine.mean("success_ratio")
+    says("only # % complete", 100 * served[:2].max())
+    assert served[2:].min() > 0.99
+    assert (
+        edited(backlog, ("return 0 if", "return 4 * 2**attempt if")).mine.mean("success_ratio").min() > 0.99
+    )
+
+
+def edit_3():
+    torn = edited("idempotent=False", then='mine.plot(y="torn")').mine.mean("torn")
+    says("so # or more of 300 orders", torn.min())

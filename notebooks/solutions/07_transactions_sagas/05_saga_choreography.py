@@ -72,3 +72,22 @@ def numbers():
     says("98 % of the time, # % of the", 100 * broken_traces)
     says("far more than the # % that you", 100 * stuck)
     says("you must check # pairs among", looped.mean("possible_couplings")[0])
+
+
+def edit_1():
+    says("an order takes # events instead of #", *edited().mine.mean("messages_per_saga")[[0, -1]])
+    slowed = edited('delay="exponential(2s)"').mine.sel(watchdog=2)
+    says("and an order takes # events", slowed.mean("messages_per_saga"))
+    assert round(slowed.mean("false_alarms") / 1000) == 3
+
+
+def edit_2():
+    long_chain = "steps=12, loss=0.05"
+    says("so # of 1,000 are parked", edited(long_chain).mine.mean("parked")[-1])
+    assert edited(long_chain, "max_attempts=11").mine.mean("parked")[-1] == 0
+
+
+def edit_3():
+    mine = edited("idempotent=False, loss=0", then='mine.plot(y="torn")').mine
+    says("tears about # of 1,000", mine.sel(watchdog=1).mean("torn"), to=10)
+    assert mine.sel(watchdog=5).mean("torn") == 0

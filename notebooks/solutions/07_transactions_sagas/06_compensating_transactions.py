@@ -87,3 +87,33 @@ def numbers():
     says("the count ends # items off", errors[-1])
     says("With three retries, # sagas a day", rarely[3])
     says("half of the attempts fail, # do", often[3], to=100)
+
+
+def edit_1():
+    mine = edited('isolation="semantic_lock"', "retries=3").mine
+    assert not mine.mean("imbalance").any()
+    says(
+        "only # % of the orders succeed. Ten products give # %, and thirty give # %",
+        *100 * mine.mean("success_ratio")[[0, 2, 3]],
+    )
+
+
+def edit_2():
+    swap = ("    ]),", "    ][::-1]),")
+    assert not edited(swap).mine.mean("imbalance").any()
+    errors = edited(swap, ("step_failure=0)", "step_failure=0.05)")).mine.mean("imbalance")
+    says("the error is back, at about #", errors[0], to=10)
+
+
+def edit_3():
+    five = 'plan=dl.table(5 * [dict(step_time="50ms", step_failure=0.1)])'
+    pivots = ('keys=[1, 3, 10, 30, 100],  # products\n    update="restore",', "pivot=[1, 2, 3, 4, 5],")
+    plot = (
+        'x="keys", y="imbalance", xlabel="Products", ylabel="Error of all counts (items)"',
+        'y="stuck_fraction"',
+    )
+    stuck = edited(pivots, plot, five, "compensation_failure=0.5, compensation_retries=3").mine.mean(
+        "stuck_fraction"
+    )
+    says("against # % with the last", 100 * stuck[-1])
+    assert stuck[0] == 0

@@ -86,3 +86,35 @@ def numbers():
     says("The dual write loses # events", direct.mean("lost_events"))
     says("but it puts # duplicates", relayed.mean("duplicates"))
     says("which gives a delay of # ms", 1000 * tailed.mean(DELAY)[intervals.index(0.5)])
+
+
+def edit_1():
+    def keeps_up(*changes):
+        return (
+            edited("arrival_rate=500", *changes, warns=["overload"]).mine.mean("publish_latency_mean") < 0.1
+        )
+
+    assert not keeps_up()
+    assert list(keeps_up("batch=[5, 6]")) == list(keeps_up("relay_workers=[5, 6]")) == [False, True]
+    assert keeps_up("keys=1, batch=[1, 6]")[1] and not keeps_up("keys=1, relay_workers=[1, 6]").any()
+
+
+def edit_2():
+    def lost(*changes):
+        mine = edited('batch=100, bug="poll_by_id_gap"', *changes, then='mine.plot(y="lost_events")').mine
+        return mine.sel(arrival_rate=70).mean("lost_events") / 100
+
+    assert lost('transaction_time="20ms"') == 0
+    shares = lost('transaction_time="exponential(20ms)"', 'poll_interval=["20ms", "100ms", "1s"]')
+    says("# % with 20 ms, # % with 100 ms and # % with 1 s", *shares)
+
+
+def edit_3():
+    mine = edited(
+        ('poll_interval="100ms"', "offset_interval=[1, 5, 20, 60]"),
+        'pattern="log_tailing", batch=100, arrival_rate=50',
+        'faults=dl.faults(dl.fault("crash", node="relay", at="70s", lasts="1s"))',
+    ).mine
+    counts = mine.mean("duplicates")
+    says("(3) About #, #,", *counts[:2], to=10)
+    says(", # and #: on average", *counts[2:], to=100)

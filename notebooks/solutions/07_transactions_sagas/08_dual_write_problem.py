@@ -1,5 +1,7 @@
 """The conclusions of L07.08. The tests run them with the notebook's variables."""
 
+from pathlib import Path
+
 OUTBOX = "messaging.outbox_relay"
 WRONG = "divergent_fraction"
 planned = dict(crash_rate=0, broker_error=0)
@@ -86,3 +88,38 @@ def numbers():
     second = [missing(shop, 15) & missing(shop, 17) for shop in shops.values()]
     says("reports # products for the dual write, and # for the outbox", *map(len, first))
     says("look at 17 s leaves # and #.", *map(len, second))
+
+
+def wrong_percent(*changes):
+    return 100 * edited(*changes).mine.mean("divergent_fraction")
+
+
+def edit_1():
+    usual = wrong_percent()[0]
+    says("# % falls to # %", usual, wrong_percent('broker_delay="exponential(1ms)"')[0])
+    assert abs(wrong_percent('database_delay="exponential(1ms)"')[0] - usual) < 2
+
+
+def edit_2():
+    long_tail = 'broker_delay="lognormal(mean=5ms, scv=10)"'
+    says(
+        "# % becomes # %",
+        wrong_percent('writer_gap="25ms"')[0],
+        wrong_percent('writer_gap="25ms"', long_tail)[0],
+    )
+
+
+def edit_3():
+    crashes = 'step_crash=0.02, crashing="writer"'
+    says("Versions alone leave # %", wrong_percent(crashes, 'sink="versioned"')[0])
+    says("Retries alone leave # %", wrong_percent(crashes, "client_retry=True")[0])
+    assert not wrong_percent(crashes, 'sink="versioned"', "client_retry=True").any()
+
+
+def edit_4():
+    Path("writes.csv").write_text("db_ms,broker_ms\n" + "2,1\n8,30\n" * 500)
+    files = (
+        'database_delay=dl.empirical.from_csv("writes.csv", "db_ms", unit="ms")',
+        'broker_delay=dl.empirical.from_csv("writes.csv", "broker_ms", unit="ms")',
+    )
+    assert wrong_percent(*files).min() > 1 > wrong_percent(*files, 'writer_gap="50ms"').max()

@@ -95,3 +95,29 @@ def numbers():
     says("Looking first ships # again", look.mean("double_effects"))
     says("Even an hour lets # % of", 100 * kept.mean("missed_duplicates")[-1])
     says("drops # of the first 10,000 orders, and # of 20,000", *bloom.mean("lost")[[1, 3]])
+
+
+NO_LEASE = ("lease=[0.1, 0.3, 1, 3, 10, 30],", "")
+
+
+def edit_1():
+    longest = edited().mine.sel(lease=30)
+    says("About #, from crashes", longest.mean("double_effects"), to=10)
+    says("the p99 of the wait is # s", longest.mean("added_latency_p99"))
+    assert edited("crash_probability=0").mine.sel(lease=30).mean("double_effects") == 0
+
+
+def edit_2():
+    mine = edited(
+        NO_LEASE, 'guard=["transaction", "check_then_act", "record_first"], external_effect=True'
+    ).mine
+    counts = *mine.mean("double_effects")[:2], mine.mean("lost")[2]
+    says("repeats about #, looking first about #, and recording first loses about #", *counts, to=10)
+
+
+def edit_3():
+    reuse = 'guard="transaction", key_reuse=[0, 0.01, 0.05]'
+    dropped = edited(NO_LEASE, reuse).mine.mean("lost")
+    says("about # at 1 %", dropped[1], to=10)
+    compared = edited(NO_LEASE, reuse, "compare_payload=True").mine
+    assert (compared.mean("mismatches") >= dropped).all()

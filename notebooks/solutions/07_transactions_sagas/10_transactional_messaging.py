@@ -86,3 +86,24 @@ def check_frozen_instance_is_fenced():
 
 def numbers():
     says("the readers wait for # s in the worst", hangs.mean("longest_block")[-1])
+
+
+def edit_1():
+    rates = edited("consumer_crash_rate=0.2").mine.mean("effect_rate")[3:]
+    says("all give about # a second", rates.mean(), to=10)
+    assert np.ptp(rates) < 0.1 * rates.mean()
+    mine = edited('delay="10ms"').mine
+    rates = mine.mean("effect_rate")
+    says("the best is #, at # a second", mine.coords["poll_records"][rates.argmax()], rates.max())
+
+
+def edit_2():
+    mine = edited('isolation="read_uncommitted"', then='mine.plot(y="effects_repeated")').mine
+    says("about # and # repeats", *mine.mean("effects_repeated")[-2:], to=100)
+
+
+def edit_3():
+    mails, rows = (
+        edited(sink).mine.mean("effects_repeated") for sink in ('sink="email"', 'sink="database_first"')
+    )
+    assert mails[-1] / mails[0] > 10 * rows[-1] / rows[0]
