@@ -1,5 +1,8 @@
 """The conclusions of L08.01. The tests run them with the notebook's variables."""
 
+import json
+from pathlib import Path
+
 import numpy as np
 
 TRACING = "observability.trace_pipeline"
@@ -73,3 +76,36 @@ def numbers():
     cart, reviews = (1000 * waits[one.tables["spans"]["service"] == k][0] for k in (1, 2))
     says("Web waits # ms for Cart and # ms for Reviews", cart, reviews)
     says("The page takes # ms, and should", 1000 * one.latency_mean)
+
+
+def edit_1():
+    minute = edited().mine.sel(decision_wait=60)
+    says("keeps # % and takes # MB", 100 * minute.mean("errors_kept"), minute.mean("buffer_peak") / 1e6)
+    kept = edited('async_delay="exponential(60s)"', "decision_wait=[60, 120, 150]").mine.mean("errors_kept")
+    says("In the backlog it keeps # %", 100 * kept[0])
+    assert kept[1] < 0.9 < kept[2]
+
+
+def edit_2():
+    kept = edited("buffer_traces=1000").mine.mean("errors_kept")
+    says("a longer wait keeps only # %", 100 * kept[-1])
+    assert kept.argmax() == 2
+
+
+def edit_3():
+    rates = ("decision_wait=[5, 10, 30, 60, 120],", "sample_rate=[0.8, 0.9],"), ("buffer_traces=50_000,", "")
+    by_head = edited(*rates, 'sampling="head"').mine
+    minute = edited().mine.sel(decision_wait=60)
+    assert list(by_head.mean("errors_kept") >= 0.9) == [False, True]
+    says(
+        "stores about # bytes a request against #",
+        by_head.mean("stored_bytes")[1],
+        minute.mean("stored_bytes"),
+    )
+    says("Tail sampling exports #", minute.mean("exported_bytes"))
+
+
+def edit_export():
+    """To open a simulated trace in your own tracing tool"""
+    edited(cell="def page(", then='one.to_otlp("traces.json")')
+    assert "Database" in str(json.loads(Path("traces.json").read_text())["resourceSpans"])

@@ -53,3 +53,25 @@ def check_probabilities_multiply():
 def numbers():
     says("finds the whole chain for # % of", 100 * today.mean("intact_ratio")[1])
     says("10 calls, and for only # % of", 100 * today.mean("intact_ratio")[3])
+
+
+def edit_1():
+    usual, direct, queued = (
+        100 * edited(*change).mine.mean("intact_ratio")[-1]
+        for change in ([], ["propagate=1"], ["async_propagate=0.99"])
+    )
+    says("rises from about # % to about # %", usual, queued, to=10)
+    assert 0 < direct - usual < 2
+
+
+def edit_2():
+    largest = edited("fanout=[1, 2, 3], propagate=1, async_propagate=0.99").mine.sel(depth=5, fanout=3)
+    says("With # of them", largest.mean("hops"))
+    says("find only about # % whole", 100 * largest.mean("intact_ratio"), to=10)
+
+
+def edit_3():
+    mine = edited(
+        "id_bits=24, depth=1, fanout=1, jobs=[25_000, 50_000, 100_000]", then='mine.plot(y="id_collisions")'
+    ).mine
+    says("grow from about # to # to #", *mine.mean("id_collisions"), to=10)

@@ -73,3 +73,41 @@ def check_headers_follow_the_standard():
 def numbers():
     says("services split each request into # traces. A", silent.mean("fragments")[3])
     says("coins say yes for only # % of", 100 * own.mean("complete_ratio")[4])
+
+
+def edit_1():
+    mine = edited('old_library="clear_flag"', then='mine.plot(y="stored_bytes")').mine
+    assert (mine.mean("fragments") == 1).all()
+    stored = mine.mean("stored_bytes") / edited(*NONE_OLD).mine.mean("stored_bytes")
+    assert 0.5 < stored[0] < 0.6 and stored[-1] == 1
+
+
+def edit_2():
+    tenth, always = (edited("sample_rate=0.1", *more).mine for more in ([], ['restart_policy="always"']))
+    assert 0.2 < tenth.mean("kept_ratio")[0] < 0.3
+    assert always.mean("stored_bytes")[0] > 5 * tenth.mean("stored_bytes")[0]
+
+
+def edit_3():
+    def complete(*changes):
+        rates = "sample_rate=0.5, inner_sample_rate=[0.1, 0.3, 0.5]"
+        mine = edited(*NONE_OLD, rates, *changes, then='mine.plot(y="complete_ratio")').mine
+        return 100 * mine.mean("complete_ratio")
+
+    says("requests give #, # and # %", *complete('sampling="consistent"'))
+    assert (abs(complete('sampling="consistent"', "jobs=3000") - [10, 30, 50]) < 2).all()
+    assert not complete('sampling="independent"').any()
+
+
+def edit_own_header():
+    """To see whether a header from your own logs is valid"""
+    for parent, valid in ("2b9f41c07de3a865", 1), (16 * "0", 0):
+        header = f"00-5d1c7e0a93b84f26a1c09e7b3f2d6a48-{parent}-01"
+        call = f'dl.run("observability.trace_pipeline", traceparent="{header}", jobs=1)'
+        assert edited(then=f"verdict = {call}.header_accepted").verdict == valid
+
+
+NONE_OLD = (
+    ('old_first={"level 1": 0, "level 2": 2, "level 3": 6, "level 4": 14},', ""),
+    ('old_services=1, old_library="silent",', ""),
+)

@@ -1,5 +1,7 @@
 """The conclusions of L08.04. The tests run them with the notebook's variables."""
 
+from pathlib import Path
+
 import numpy as np
 
 from distlab.lesson.graders import cluster_share
@@ -78,3 +80,41 @@ def numbers():
     says("rate of the sum shows # times the", 1 + summed.mean("rate_error")[3])
     says("the rates is right to # %.", -100 * proper.mean("rate_error")[3])
     says("at all # points", sum(len(row.values) for row in dl.measurements("prometheus", "rate")))
+
+
+def edit_own_counter():
+    """The model can apply `rate()` to samples of your own."""
+    Path("counter.csv").write_text("time,value\n" + "".join(f"{15 * k},{30 * k}\n" for k in range(12)))
+    rates = edited('samples=dl.table("counter.csv")', cell="counter_samples").own["rate"]
+    assert np.allclose(rates[-5:], 2)
+
+
+def edit_1():
+    says("60 s, with # %", 100 * edited().mine.mean("rate_missing")[2])
+    holes = 100 * edited("scrape_loss=0.3").mine.mean("rate_missing")
+    says("in ten it has # %", holes[2])
+    assert 0.8 < holes[3] < 1
+
+
+def edit_2():
+    def vanished(*more):
+        mine = edited("reset_rate=1 / 60, scrape_loss=0", *more, then='mine.plot(y="rate_error")').mine
+        return -100 * mine.mean("rate_error")
+
+    shares = vanished()
+    says("Between # and # % disappear", shares.min(), shares.max())
+    says("reduce that to # %", vanished('scrape_interval="5s"').mean())
+
+
+def edit_3():
+    plot = (
+        'mine.plot(y={"classic": "classic_quantile / true_quantile - 1",'
+        ' "native": "native_quantile / true_quantile - 1"})'
+    )
+    mine = edited(("rate_window=[30, 45, 60, 90, 120]", "slow_factor=[2, 6, 13, 25]"), then=plot).mine
+    classic, native = (
+        100 * mine.mean(f"{kind}_quantile") / mine.mean("true_quantile") - 100
+        for kind in ("classic", "native")
+    )
+    says("is # to # % too high", classic.min(), classic.max())
+    assert abs(native).max() < 1

@@ -69,3 +69,24 @@ def numbers():
         says(f"| {name} | # | # |", label.values, label.without)
     says("needs # series for each", label_budget.width())
     says("route: 50 × 20 × # series. After", label_budget.width())
+
+
+def fits(*changes):
+    return list(edited(*changes).mine.mean("memory") < 16 * 2**30)
+
+
+def edit_1():
+    assert fits("users=[33, 37]") == [True, False]
+    assert fits('metric_type="classic"', "users=[2, 3]") == [True, False]
+    assert fits('metric_type="native"', "users=[26, 30]") == [True, False]
+
+
+def edit_2():
+    seconds = edited("users=1_000_000, zipf=[0, 0.8, 1.2, 1.5]").mine.mean("time_to_full")
+    says("full after #, #, # and # minutes", *seconds / 60)
+
+
+def edit_3():
+    mine = edited("users=1_000_000, zipf=1.2, top_k=[10, 30, 100]").mine
+    assert list(mine.mean("memory") < 16 * 2**30) == [True, True, False]
+    says("and make # % of the requests", 100 * mine.mean("top_k_share")[1])

@@ -100,3 +100,25 @@ def numbers():
     says("99 % of those lets # through every", day.leaks_per_day)
     says("a price. A day's lines take # TB, and", day.bytes_per_day / 1e12)
     says("them at 1 GB/s takes # hours. An", day.query_time / 3600)
+
+
+def edit_1():
+    stored = 100 * edited().mine.mean("errors_found")
+    says("where # % of the failures", stored.max())
+    assert stored[2] < 31 < stored[3]
+    says("the limit is # %", 100 * edited("incident_length=300").mine.mean("errors_found").max())
+
+
+def edit_2():
+    lost = edited("keep_share=1, error_lines=[50, 70]").mine.mean("incident_loss")
+    assert lost[0] == 0 < lost[1]
+
+
+def edit_3():
+    def survives(*more):
+        calm = ("incident_start=10, incident_length=80", "incident_start=None")
+        outage = "keep_share=1, backend_down_at=10, backend_down_for=[5, 30, 60, 120, 200]"
+        return list(edited(calm, outage, 'y="lost_line_share"', *more).mine.mean("lost_line_share") == 0)
+
+    assert survives() == [True, False, False, False, False]
+    assert survives("flush_retries=None") == [True, True, True, True, False]

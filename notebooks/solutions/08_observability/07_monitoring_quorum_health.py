@@ -1,5 +1,7 @@
 """The conclusions of L08.07. The tests run them with the notebook's variables."""
 
+from pathlib import Path
+
 import numpy as np
 
 from distlab.lesson.graders import quorum_pager
@@ -96,3 +98,39 @@ def numbers():
     says("% if every failure pages, # % if", yearly[1])
     says("waits for eight hours, and # % if", yearly[2])
     says("the longest of 200 took # s. That", elections.mean("downtime_max")[1])
+
+
+def edit_own_times():
+    """To use your own times, replace the first line"""
+    Path("fsync.csv").write_text("ms\n" + ("1\n" * 49 + "20\n") * 20)
+    waits = edited('fsync = dl.empirical.from_csv("fsync.csv", "ms", unit="ms")', cell="fsync = ").disks
+    assert np.allclose(waits.mean("write_latency_p99"), [0.001, 0.001, 0.02], rtol=0.1)
+
+
+def yearly_risk(turn, servers, minutes):
+    return 100 * turn.mine.sel(servers=servers, detect=60 * minutes).mean("loss_probability")
+
+
+def edit_1():
+    turn = edited()
+    says("pager: # % against # %", yearly_risk(turn, 5, 10), yearly_risk(turn, 7, 480))
+
+
+def edit_2():
+    turn = edited("common_cause=0.01")
+    says("both are at # %", yearly_risk(turn, 7, 10))
+    assert yearly_risk(turn, 5, 10) - yearly_risk(turn, 7, 10) < 0.1
+    says("eight hours, at # %", yearly_risk(turn, 5, 480))
+
+
+def edit_3():
+    def ratio(*change):
+        hour = (
+            edited(*change, cell="ladder = ")
+            .ladder.sel(loss_window="in the next hour")
+            .mean("loss_probability")
+        )
+        return hour[2] / hour[0]
+
+    says("About # times, and no", ratio("common_cause=0.01"), to=100)
+    says("and no longer #", ratio(), to=100_000)

@@ -1,5 +1,7 @@
 """The conclusions of L08.08. The tests run them with the notebook's variables."""
 
+from pathlib import Path
+
 import numpy as np
 
 from distlab.lesson.graders import burn_alert
@@ -117,3 +119,42 @@ def numbers():
     says("The threshold needs # minutes", waiting.mean("detection_time_mean")[-1] / 60)
     good_times = burn_alert.ratios_of(burn_alert.CASES["All fail for 20 minutes"])[: burn_alert.START]
     says("about # % of the requests fail even in good times", 100 * sum(good_times) / len(good_times))
+
+
+def edit_own_data():
+    """Replace `history` by"""
+    rows = (f"{60 * minute},{0.5 * (400 <= minute < 405)}\n" for minute in range(800))
+    Path("errors.csv").write_text("time,value\n" + "".join(rows))
+    printed = edited('history=dl.table("errors.csv")', cell="history = ").output
+    assert printed.count("pages at minutes [40") == 2 and "wait: pages at minutes []" in printed
+
+
+def edit_1():
+    def reported(*changes):
+        return edited("incident_severity=1", *changes).mine.mean("recall")
+
+    waiting = 'policy="threshold", threshold=0.01, for_duration="10min"'
+    assert reported(waiting).max() < 0.9 and reported().min() == 1
+    assert reported(waiting, 'incident_duration="8min"').max() < 0.1
+    assert reported(waiting, 'incident_duration="11min"').min() == 1
+
+
+def edit_2():
+    incidents = 'incident_rate=1 / (7 * 86400), incident_duration="exponential(20min)", incident_severity=0.1'
+    spent = edited((incidents, "incident_rate=0"), ("[1, 2, 4]", "[4, 5, 6, 7]")).mine.mean("budget_spent")
+    assert spent[0] < 1 < spent[2]
+
+
+def edit_3():
+    real = edited('blip_duration="exponential(2min)"', "traffic=[0.01, 0.1, 1, 100]").mine.mean(
+        "page_precision"
+    )
+    assert 0.28 < real[0] < 0.38 and real[1] > 0.85 * real[3]
+
+
+def edit_4():
+    usual, longer = (
+        edited("incident_severity=1", *more).mine.mean("reset_time_mean") / 3600
+        for more in ([], ["short_share=1"])
+    )
+    assert np.allclose(usual, 0.5, atol=0.1) and (longer > 5).all() and (longer < 6).all()

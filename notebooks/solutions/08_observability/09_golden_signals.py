@@ -93,3 +93,32 @@ def numbers():
     says("gives about # minutes at", busy.mean() / 60)
     says("it falls, from # % to # %", saturation(healthy), saturation(broken))
     says("ratios says # %, while # % of", 100 * averaged, 100 * (1 - broken.success_ratio))
+
+
+def doubles_at(*changes):
+    rows = edited(*changes).mine.table("service_load")
+    return rows["time"][rows["latency_mean"] > 2 * rows["latency_mean"][:3].mean()][0]
+
+
+def edit_1():
+    rows = edited("queue=16").mine.table("service_load")
+    says("Errors pass 1 % at about # s", rows["time"][rows["errors"] > 0.01][0], to=50)
+    says(
+        "from # ms to about # ms",
+        1000 * rows["latency_mean"][:3].mean(),
+        1000 * rows["latency_mean"][-5:].mean(),
+        to=5,
+    )
+    assert rows["latency_mean"].max() < 0.16
+
+
+def edit_2():
+    says("it doubles at about # s", doubles_at('replicas=16, workers=1, balancer="random"'), to=10)
+    says("it does at about # s", doubles_at('replicas=16, workers=1, balancer="least_connections"'), to=10)
+
+
+def edit_3():
+    rows = edited("queue=16, max_attempts=3", then='mine.plot(x="time", y="calls")').mine.table(
+        "service_load"
+    )
+    says("About # calls a second", rows["calls"][-5:].mean(), to=50)

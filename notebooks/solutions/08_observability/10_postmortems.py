@@ -81,3 +81,29 @@ def numbers():
     says("rate of closing, and gives # days. So", year.mean("action_time")[0] / DAY)
     says("that change nothing, # % see", 100 * quarters.mean("halved")[0])
     says("really halve their rate, only # % can", 100 * quarters.mean("test_power")[1])
+
+
+def failing(*changes):
+    """Per cent of the requests, with a row for each trigger."""
+    return 100 - 100 * np.array([one.mean("success_ratio") for one in edited(*changes).mine.values()])
+
+
+def edit_1():
+    says("at most # % fail", failing()[:, :3].max())
+    short, forty, fifty = failing(("100ms", "130ms"), "queue=[25, 40, 50]").T
+    says("a queue of 40 loses # to # %", forty.min(), forty.max())
+    assert short.max() < 8 and fifty.min() > 80
+
+
+def edit_2():
+    pools = ("workers=5", "workers=[8, 9, 10]"), "queue=96"
+    usual, busier = failing(*pools), failing(*pools, "arrival_rate=40")
+    says("With eight workers, # to # % fail", usual[:, 0].min(), usual[:, 0].max())
+    assert 40 < busier[:, 0].mean() < 60 and max(usual[:, 1:].max(), busier[:, 1:].max()) < 12
+
+
+def edit_3():
+    worst = failing(
+        ("queue=[10, 25, 40, 50, 60, 96]", "queue=96"), ('timeout="1s"', "timeout=[1, 1.5, 2, 3]")
+    ).max(axis=0)
+    assert list(worst < 15) == [False, False, True, True]
