@@ -64,3 +64,23 @@ def check_decay_of_old_sessions():
 def numbers():
     says("the old servers are still # % busy", np.interp(30, minutes, level[0]))
     says("which takes about # minutes", halved, to=10)
+
+
+def edit_1():
+    def latency(*change, warns=("overload",)):
+        return edited(*change, warns=warns).mine.sel(requests_per_connection=30).mean("latency_mean")
+
+    balanced = latency('balancer="least_connections"', warns=[])
+    says("falls from # s to # s, and to only # s", latency(), balanced, latency("added_servers=40"))
+
+
+def edit_2():
+    says("stays near # s or below", edited('connection_age="5min"').mine.mean("latency_mean").max())
+
+
+def edit_3():
+    mine = edited(
+        'interval="2min", keep="load"', ("mine.plot(", 'mine.plot(x="time", '), warns=["overload"]
+    ).mine
+    line = mine.sel(requests_per_connection=30).plot(x="time", y="latency_mean").axes.lines[0]
+    assert 12 <= line.get_xdata()[line.get_ydata().argmax()] / 60 <= 18

@@ -116,3 +116,42 @@ def numbers():
     says("minutes, the fleet stays at # replicas, and", paid[0])
     says("With one minute it averages #, counting", paid[1])
     says("but requests are late for # minutes of", late[1])
+
+
+def edit_own_target():
+    """What does a higher target save"""
+    solved = ("yours = ", 'exec(lesson.key["tasks"][task.name]["answer"])\nyours = ')
+    yours = edited(solved, ('y="slo_miss_time"', 'y="replicas_mean"'), cell="yours = ").yours
+    assert yours.mean("replicas_mean")[0] > yours.mean("replicas_mean")[-1]
+    assert yours.mean("slo_miss_time")[0] < yours.mean("slo_miss_time")[-1]
+    missed = edited(solved, 'swept={"startup_time": [15, 60, 240]}', cell="yours = ").yours.mean(
+        "slo_miss_time"
+    )
+    assert (np.diff(missed) > 0).all()
+
+
+def edit_1():
+    patient = ("step=2):", "starting, step=2):\n    if starting:\n        return None")
+    hasty, waiting = (edited(*change).slowest.sel(autoscaler="mine") for change in ([], [patient]))
+    says("asks for # where # would do", hasty.mean("replicas_max"), waiting.mean("replicas_max"))
+    says("and peaks at #", hasty.plot(x="time", y="replicas").axes.lines[0].get_ydata().max())
+    says(
+        "late for # minutes instead of #",
+        waiting.mean("slo_miss_time") / 60,
+        hasty.mean("slo_miss_time") / 60,
+    )
+
+
+def edit_2():
+    hpa, stepping = edited('metric_delay="2min"').mine.mean("scalings")
+    says("the fleet about # times", stepping.mean(), to=10)
+    assert (hpa == 5).all()
+
+
+def edit_3():
+    assert not edited(("burst_share=0.9", 'profile="ramp"')).mine.mean("slo_miss_time").any()
+
+
+def edit_night():
+    """To watch this run, call `night.show()`"""
+    assert "scene of services.autoscaler" in edited(cell="night = ", then="night.show()").output

@@ -1,5 +1,7 @@
 """The conclusions of L09.04. The tests run them with the notebook's variables."""
 
+from pathlib import Path
+
 import numpy as np
 
 FANOUT = "queueing.fanout_latency"
@@ -99,3 +101,33 @@ def numbers():
     says("ms to # ms, and", 1000 * busy.mean("call_latency_p50")[-1])
     says("p99 of a search from # ms to", 1000 * busy.mean("latency_p99")[2])
     says("ms to about # ms. Spare", 1000 * busy.mean("latency_p99")[-1], to=100)
+
+
+def edit_own_calls():
+    """For your own, replace the line of `measured`"""
+    Path("calls.csv").write_text("ms\n" + ("10\n" * 499 + "500\n") * 20)
+    p99 = edited('measured = dl.empirical.from_csv("calls.csv", "ms", unit="ms")').mine.mean("latency_p99")
+    assert list(p99 < 0.2) == [True, True, False, False, False]
+
+
+def edit_1():
+    assert list(edited().mine.mean("latency_p99") < 0.2) == [True, True, True, False, False]
+    p99 = 1000 * edited("fanout=100, wait_for=[99, 100]").mine.mean("latency_p99")
+    says("from about # ms to", p99[1], to=100)
+    says("ms to # ms. (2)", p99[0], to=10)
+
+
+HEDGES = "hedge_after=[0.01, 0.02, 0.03, 0.05, 0.07, 0.1]"
+
+
+def edit_2():
+    mine = edited("fanout=100, hedge_budget=0.05", HEDGES, warns=["setting"]).mine
+    p99 = 1000 * mine.mean("latency_p99")
+    says("About # ms, with a p99 of # ms", 1000 * mine.coords["hedge_after"][p99.argmin()], p99.min())
+
+
+def edit_3():
+    loaded = "fanout=100, hedge_budget=0.05, replicas=2, utilisation=0.7"
+    p99 = 1000 * edited(loaded, HEDGES, warns=["setting"]).mine.mean("latency_p99")
+    says("stays near # ms", p99.mean(), to=100)
+    assert p99.min() > 600

@@ -1,5 +1,7 @@
 """The conclusions of L09.05. The tests run them with the notebook's variables."""
 
+from pathlib import Path
+
 import numpy as np
 
 from distlab.lesson.graders import merged_percentile
@@ -96,3 +98,39 @@ def numbers():
     says("test reports a p99 of # ms, while", 1000 * report.mean("shown_quantile")[-1])
     says("while that of users is # s. The", users.mean("shown_quantile")[-1])
     says("Its p99.9 is # ms, and the true one is # ms", told[1][-1], exact[-1])
+
+
+def true_and_shown(*changes):
+    """The four percentiles in ms."""
+    mine = edited(*changes).mine
+    return 1000 * mine.mean("true_quantile"), 1000 * mine.mean("shown_quantile")
+
+
+def edit_own_latencies():
+    """For your own, replace the line of `measured`"""
+    Path("latencies.csv").write_text("ms\n" + "101\n102\n" * 500)
+    true, shown = true_and_shown('measured = dl.empirical.from_csv("latencies.csv", "ms", unit="ms")')
+    assert abs(true[2] - 102) < 1 and abs(shown[2] - 248.5) < 1
+
+
+def edit_1():
+    true, shown = true_and_shown()
+    says("true p99 of # ms", true[2])
+    says("the defaults show # ms", shown[2])
+    assert abs(true_and_shown(("0.1, 0.25", "0.1, 0.12, 0.15, 0.25"))[1][2] / true[2] - 1) < 0.05
+
+
+def edit_2():
+    rise = np.divide(true_and_shown(("0.04", "0.048")), true_and_shown()) - 1
+    says("By # %, and by only # %", *100 * rise[:, 2])
+
+
+def edit_3():
+    averaged = (
+        'sketch="buckets", bounds=dl.table({"bound": bounds})',
+        'sketch="exact", aggregation="average"',
+    )
+    assert np.allclose(*true_and_shown(averaged), rtol=0.05)
+    shown = true_and_shown(averaged, 'scrape_interval="100ms"')[1]
+    says("it shows # ms for the p90", shown[1])
+    assert np.ptp(shown[1:]) < 1

@@ -85,3 +85,25 @@ def numbers():
     says("and with early refresh about # times, over", early.mean("herd_size").mean())
     says("The busiest second has # queries without", queries[0].max())
     says("queries without jitter, and # with it.", queries[1].max())
+
+
+def last_hits(*changes):
+    """The hit ratio in the last five seconds, without and with coalescing."""
+    lines = edited(*changes).mine.plot(x="time", y="hit_ratio").axes.lines
+    return [100 * line.get_ydata()[line.get_xdata() > 35].mean() for line in lines[:2]]
+
+
+def edit_1():
+    assert last_hits()[0] < 95 and last_hits("queue=20")[0] > 99.9
+
+
+def edit_2():
+    failed = 100 - 100 * edited("queue=None, keys=200").mine.mean("success_ratio")
+    says("and # % of the run's reads fail (# % without", *failed[::-1])
+    assert 20 < last_hits("keys=200")[1] < 30 and last_hits("keys=200", 'pattern="read_through"')[1] > 99.9
+
+
+def edit_3():
+    failed = 1 - edited("keys=50, coalesce=True, lock_timeout=[0.1, 0.3, 1]").mine.mean("success_ratio")
+    says("Not quite: # % of the reads", 100 * failed[1])
+    assert failed[2] == 0

@@ -63,3 +63,26 @@ def numbers():
     says("Although every delete arrives, # % of the", 100 * ttls.mean("stale_fraction")[-1])
     says("about # s with the shortest TTL, and # s with", *ttls.mean("staleness_max")[[0, -1]])
     says("Here it grows only from # % to # %", *100 * ttls.mean("hit_ratio")[[0, -1]])
+
+
+def stale_percent(*changes):
+    """With deletes, and with updates."""
+    mine = edited(*changes).mine
+    return [100 * mine.sel(invalidate=way).mean("stale_fraction") for way in ("delete", "update")]
+
+
+def edit_1():
+    deleting, updating = stale_percent('lease="10s"', 'delay="exponential(50ms)"')
+    says("and updates about # %", updating.mean())
+    assert not deleting.any()
+
+
+def edit_2():
+    says("rise from # % to # %", stale_percent()[0][3], stale_percent("zipf=1")[0][3])
+
+
+def edit_3():
+    deleting, _ = stale_percent(
+        "read_rate=5, write_rate=1, recompute=0.2, duration=20_000", "ttl=[5, 30, 300]"
+    )
+    assert 3.5 < deleting[-1] / deleting[0] < 4

@@ -103,3 +103,54 @@ def numbers():
     says("admits only # a second, and with all of them #.", *split.mean("admitted")[[3, -1]])
     says("makes # messages a second. Leases need #, and gossip #.", *flood.mean("message_rate")[2:], to=100)
     says("a whole second, it admits #, because", longer.mean("peak_admitted")[1])
+
+
+SOLVED = 'exec(lesson.key["tasks"][task.name]["answer"])\n'
+
+
+def edit_slow_gossip():
+    """Now let the gossip get slower."""
+    slowest = edited(("yours = ", f"{SOLVED}yours = "), cell="yours = ").yours.sel(gossip_interval=2)
+    says(
+        "admits about # a second on average, but about #",
+        slowest.mean("admitted"),
+        slowest.mean("peak_admitted"),
+        to=100,
+    )
+    bursts = ("gossip_interval=[0.1, 0.3, 1, 2]", '**{"limiter.burst": [50, 200]}')
+    small, large = edited(("yours = ", f"{SOLVED}yours = "), bursts, cell="yours = ").yours.mean(
+        "peak_admitted"
+    )
+    assert small < large
+
+
+def edit_own_limiter():
+    """If you have done the task, try"""
+    mine = edited(
+        ("mine = ", f"{SOLVED}mine = "),
+        ("rate_limit=1000, rate_burst=400", "limiter=Limiter"),
+        'coordination="gossip"',
+        cell="mine = ",
+    ).mine
+    assert mine.mean("rejected")[-1] == 0
+
+
+def edit_1():
+    def refused(*change, warns=()):
+        return 100 * edited(*change, warns=warns).mine.mean("rejected")[-1]
+
+    usual = refused()
+    says("the split rejects # %", usual[0])
+    says("Leases reject # %", usual[1])
+    assert refused("rate_burst=4000", warns=["unsettled"])[0] < 1 and refused("lease_tokens=2")[1] < 1
+    assert refused('rate_burst=4000, coordination="split", nodes=[100, 300], warmup=334, duration=360') < 1
+
+
+def edit_2():
+    mine = edited(
+        ('"gossip"}', '"gossip", "store": "central"}'), ('y="rejected"', 'y="message_rate", logy=True')
+    ).mine
+    gossip, store = mine.mean("message_rate").T[2:]
+    assert list(gossip > 1.05 * store) == [False, False, True, True, True]
+    says("The store needs # messages", store.mean(), to=100)
+    says("100 gateways about #", gossip[3], to=10_000)

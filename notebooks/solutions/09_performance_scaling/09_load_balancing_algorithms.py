@@ -1,5 +1,7 @@
 """The conclusions of L09.09. The tests run them with the notebook's variables."""
 
+from pathlib import Path
+
 BALANCER = "services.load_balancer"
 blind, two = 1000 * few.mean("latency_mean")[:2]
 best = 1000 * every.mean("latency_mean")
@@ -108,3 +110,45 @@ def numbers():
     says("they are idle, and sends # %.", 100 * slow["peak EWMA"])
     herded = stale.sel(balancer="best of all", info_delay=0.1)
     says("the best of all gives # ms", 1000 * herded.mean("latency_mean"), to=10)
+
+
+def edit_neighbours():
+    """Change the code: draw one server"""
+    neighbours = "(queues * 2)[random.randrange(servers) :][:balancer_choices]"
+    turn = edited(("random.choices(queues, k=balancer_choices)", neighbours), cell="def best_of_few")
+    means = (1000 * runs.mean("latency_mean")[1] for runs in (turn.built, turn.few))
+    says("give about # ms, and two random servers # ms", *means)
+
+
+def p99_at_85(*changes):
+    """In ms, of round robin, two reports and least connections."""
+    return 1000 * edited(*changes).mine.sel(offered_load=0.85).mean("latency_p99")
+
+
+def edit_1():
+    in_turn, reports, connections = zip(*(p99_at_85(f"balancers={n}") for n in (1, 5, 50)), strict=True)
+    says("rises from # ms to # ms and # ms", *connections)
+    says("two reports stay at # ms", sum(reports) / 3)
+    assert max(reports) < 1.1 * min(reports) and connections[-1] > 0.8 * in_turn[-1]
+
+
+def edit_2():
+    equal, uneven = p99_at_85('service="10ms"'), p99_at_85('service="lognormal(mean=10ms, scv=9)"')
+    says("equal work (# ms)", equal[0])
+    says("long requests (# ms)", uneven[0], to=50)
+    assert equal[0] == equal.min() and uneven[0] > 2 * uneven[1:].max()
+
+
+def edit_3():
+    mine = edited("failing_servers=1", then='mine.plot(y="1 - success_ratio")').mine
+    failed = 100 - 100 * mine.sel(offered_load=0.85).mean("success_ratio")
+    says("loses # % of the requests, two reports # %, and round robin # %", *failed[::-1])
+
+
+def edit_own_times_and_balancer():
+    """To use the service times of your own requests"""
+    Path("work.csv").write_text("ms\n" + "5\n15\n" * 500)
+    assert p99_at_85('service=dl.empirical.from_csv("work.csv", "ms", unit="ms")').argmin() == 2
+    solved = ("mine = ", 'exec(lesson.key["tasks"][task.name]["answer"])\nmine = ')
+    mine = edited(solved, ("    },", '    "yours": Balancer},'), cell="mine = ", then="dl.show(mine)").mine
+    assert mine.mean("latency_p99")[-1, -1] < mine.mean("latency_p99")[-1, 0]

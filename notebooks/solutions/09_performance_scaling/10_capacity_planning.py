@@ -137,3 +137,30 @@ def numbers():
     says("too low. A fleet of # would already", fleets[2])
     says("99 %, it would spend # %.", shaky[2])
     says("* 1.25 > #", year.safe_rate, to=100)
+
+
+def servers_for(*changes):
+    """With two to six zones."""
+    return edited(*changes).mine.mean("servers_needed")
+
+
+def edit_1():
+    says("the plan needs # servers. (1) Twenty cells need #", servers_for()[1], servers_for("pools=20")[1])
+
+
+def edit_2():
+    options = "plan_quantile=0.99", "wait_target=0.01"
+    says("forecast needs #, and the stricter SLO #", *(servers_for(one)[1] for one in options))
+    small = [servers_for("peak_rate=300", one)[1] for one in options]
+    says("round: # and #, from #", *small, servers_for("peak_rate=300")[1])
+
+
+def edit_3():
+    says("It needs # in three zones, and # in six", *servers_for('lead_time="180d"')[[1, 4]])
+
+
+def edit_narrower_doubt():
+    """Which deserves a better measurement?"""
+    assert (
+        edited(('"8ms", "12ms"', '"9.8ms", "10.2ms"'), cell="doubts = ").ranked.ranking[-1] == "service_time"
+    )

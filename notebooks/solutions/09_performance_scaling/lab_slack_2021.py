@@ -77,3 +77,21 @@ def check_threshold_by_littles_law():
     timeouts = (held - CPU_TIME - CALLS * CALL_TIME) / (CALLS * lab.timeout)  # for each call
     loss = 1 - (1 + timeouts) ** -0.5
     check("threshold", loss, lab._tipping_point, tolerance=lab.sought.tolerance)
+
+
+def edit_other_days():
+    """You cannot repair the gateway."""
+
+    def answered(change):
+        return edited(change, cell="trouble = ").mine.success_ratio
+
+    assert answered("trouble=lab.traffic(2)") > 0.99
+    assert answered('trouble={"faults": "kind=slow, node=Backend, amount=2, at=30s, lasts=60s"}') > 0.99
+    twice = answered('design=lab.design({"max_attempts": 2})')
+    assert twice < 0.5 < answered('design=lab.design({"Web.calls": "Aggregator"})')
+
+
+def edit_threshold():
+    """Find the share of lost messages"""
+    lossy = edited(("[0.005, 0.1]", "[0.005, 0.01, 0.1]"), cell="lossy = ").lossy
+    assert list(lossy.mean("Web.fleet_lost") > 0.5) == [False, False, True]

@@ -87,3 +87,15 @@ def check_the_threshold_by_littles_law():
     free = lab.workers - wikipedia_2009.OTHER_PAGES * wikipedia_2009.PAGE_TIME
     held = lab.parse_time + wikipedia_2009.PAGE_TIME + wikipedia_2009.VIEW_TIME
     assert abs(lab._tipping_point * held / free - 1) < lab.sought.tolerance
+
+
+def edit_threshold():
+    """Then add rates to this sweep."""
+    served = edited(("[0.5, 10]", "[0.5, 2, 10]"), cell="crowds = ").crowds.mean("high_success_ratio")
+    assert served[0] > 0.95 > served[-1]
+
+
+def edit_design():
+    """Try a design before you hand it in."""
+    turn = edited('design=lab.design({"cache.coalesce": True})', cell="troubles = ")
+    assert turn.mine["the outage"].high_success_ratio < 0.95 < turn.mine["no edits"].high_success_ratio
