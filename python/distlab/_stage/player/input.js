@@ -16,7 +16,7 @@ export function shieldKeys(host) {
 }
 
 /** @param {Event} event */
-const keepFromHost = (event) => event.stopPropagation();
+const keepFromHost = (event) => event.stopImmediatePropagation(); // JupyterLab listens on the host itself
 
 /**
  * Cancel a click on a button if it is the second of a double click. A button that people press in quick
