@@ -168,18 +168,47 @@ def _families():
     return sorted({name.partition(".")[0] for name in _core.models()})
 
 
-def _complete_with_tab():
-    """A shell can start after the import, so this is called again whenever a name is looked for."""
+# Not SyntaxError, which IPython shows in a way of its own.
+_MISTAKES = (ValueError, TypeError, LookupError, AttributeError, RuntimeError, OSError, ImportError,
+             ArithmeticError, NameError, AssertionError, MemoryError)  # fmt: skip
+
+
+def _shorten(error, trace):
+    """Return the traceback to show for an exception that nobody has caught."""
+    if not isinstance(error, _MISTAKES) or error.__traceback__ is None:
+        return trace
+    from ._base import short_tracebacks
+
+    short_tracebacks.shorten(error)
+    return error.__traceback__
+
+
+def _show_in_script(kind, error, trace, show=sys.excepthook):
+    show(kind, error, _shorten(error, trace))
+
+
+def _show_in_shell(shell, kind, error, trace, tb_offset=None):
+    shell.showtraceback((kind, error, _shorten(error, trace)), tb_offset=tb_offset)
+
+
+def _join_shell():
+    """Give IPython our completions and short tracebacks.
+
+    A shell can start after the import, so this is called again whenever a name is looked for.
+    """
     if hasattr(sys.modules.get("IPython"), "get_ipython"):
         from ._find import completion
 
         completion.install(sys.modules[__name__], lambda: [*__all__[:-1], "exercises", *_families()])
+        shell = sys.modules["IPython"].get_ipython()
+        if shell is not None and not shell.custom_exceptions:  # IPython has room for only one handler
+            shell.set_custom_exc(_MISTAKES, _show_in_shell)
 
 
 def __getattr__(name):
     from importlib import import_module
 
-    _complete_with_tab()
+    _join_shell()
     if name in _HOME:
         value = getattr(import_module(f"{__name__}.{_HOME[name]}"), name)
     elif name in _SUBMODULES:
@@ -196,7 +225,7 @@ def __getattr__(name):
 
 
 def __dir__():
-    _complete_with_tab()
+    _join_shell()
     return sorted({*__all__, *_families()})
 
 
@@ -248,4 +277,5 @@ if sys.platform == "emscripten":
 
     _browser.load_libraries_on_import()
 
-_complete_with_tab()
+sys.excepthook = _show_in_script
+_join_shell()

@@ -16,14 +16,18 @@ def is_users(code: CodeType) -> bool:
     return not code.co_filename.startswith(_OURS)
 
 
-def user_frames(trace: TracebackType | None) -> list[TracebackType]:
-    """The entries of a traceback that are not in distlab."""
+def list_entries(trace: TracebackType | None) -> list[TracebackType]:
+    """The entries of a traceback, from the outermost to the innermost."""
     entries = []
     while trace is not None:
-        if is_users(trace.tb_frame.f_code):
-            entries.append(trace)
+        entries.append(trace)
         trace = trace.tb_next
     return entries
+
+
+def user_frames(trace: TracebackType | None) -> list[TracebackType]:
+    """The entries of a traceback that are not in distlab."""
+    return [entry for entry in list_entries(trace) if is_users(entry.tb_frame.f_code)]
 
 
 def traceback_of(entries: list[TracebackType]) -> TracebackType | None:

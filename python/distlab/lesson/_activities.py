@@ -10,7 +10,7 @@ from types import ModuleType
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from distlab._base import units
-from distlab._base.checks import boolean
+from distlab._base.checks import boolean, short
 from distlab._pages.twin import Twin
 from distlab._stage import looks
 from distlab._stage.scene import Scene
@@ -58,6 +58,11 @@ def walk(
     of messages other names, or hides them with None. `look` is the name of one of the model's looks,
     or a dict that replaces keys of its scene.toml; with `"base": name`, the dict adjusts a named look.
     """
+    if not isinstance(run, Scene) and not hasattr(run, "show"):
+        raise TypeError(f"expected a run, a search or a scene to walk through, got {short(run)}")
+    for step in steps:
+        if not isinstance(step, (tuple, list)) or len(step) != 2:
+            raise TypeError(f"each step must be (cue, sentence), not {short(step)}")
     scene = copy.copy(run if isinstance(run, Scene) else run.show())
     changes = looks.changes_for(scene, look)
     messages = dict(changes.get("messages", {}))
