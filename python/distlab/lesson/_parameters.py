@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import ast
+import inspect
 import re
 from collections.abc import Iterator, Mapping, Sequence
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from distlab import _core
+from distlab._base.checks import RESERVED
 from distlab._inputs.model import find
 from distlab._inputs.presets import preset
 from distlab.lesson import _page
@@ -19,7 +21,9 @@ if TYPE_CHECKING:
 
 # Cells whose source is a question or a drawing, not an experiment.
 HIDDEN = re.compile(r"^(\w+ = )?lesson\.\w+\(", re.MULTILINE)
-CALLS = ("dict", "dl.run", "dl.sweep", "dl.setup", "dl.show", "dl.solve")
+CALLS = ("dl.run", "dl.sweep", "dl.setup", "dl.show", "dl.solve")
+ROW = "(row)"
+ENDS = (ast.Subscript, ast.Attribute, ast.comprehension)  # these take a dict apart
 SEARCH = "lab.schedule_explorer"
 CALL_OPTION_MEANINGS = {
     "reps": "Number of runs at each point, each with its own random numbers.",
@@ -71,11 +75,60 @@ def _accepts(field: Field, value: ast.expr) -> bool:
     return True
 
 
+def _explain(
+    call: ast.Call, options: Mapping[str, str], owners: Sequence[Mapping[str, Field]]
+) -> Iterator[tuple[str, str]]:
+    """Yield each keyword with its meaning: that in `options`, or else that of the first owner that has it."""
+    for keyword in call.keywords:
+        name = keyword.arg or ""
+        fields = [owner[name] for owner in owners if name in owner and _accepts(owner[name], keyword.value)]
+        if name in options or fields:
+            yield name, options.get(name) or _meaning(fields[0])
+
+
+class Place(NamedTuple):
+    """Where a dict goes."""
+
+    holder: str | None = None  # the keyword that takes it, such as "topology"; ROW in a list or a table
+    call: ast.Call | None = None
+
+
+class Cell:
+    """The syntax of a cell. It tells where the value of an expression goes."""
+
+    def __init__(self, source: str) -> None:
+        self.nodes = list(ast.walk(ast.parse(source)))
+        self._parents = {child: node for node in self.nodes for child in ast.iter_child_nodes(node)}
+
+    def find_place(self, node: ast.AST, followed: frozenset[str] = frozenset()) -> Place:
+        """Follow a dict, also through a variable of this cell, to the call that takes it."""
+        holder = None
+        while (parent := self._parents.get(node)) and not isinstance(parent, ENDS):
+            if isinstance(parent, ast.Assign) and (name := ast.unparse(parent.targets[0])) not in followed:
+                uses = [use for use in self.nodes if isinstance(use, ast.Name) and use.id == name]
+                places = [self.find_place(use, followed | {name}) for use in uses]
+                return next((place for place in places if any(place)), Place(holder))
+            called = ast.unparse(parent.func) if isinstance(parent, ast.Call) else ""
+            keyword = node.arg if isinstance(node, ast.keyword) else None
+            if called in ("dl.fault", "dl.faults"):
+                return Place("faults")
+            if called == "dl.axis":  # its list holds settings
+                return Place()
+            if isinstance(parent, ast.Call) and (keyword or called in (*CALLS, "dl.search_schedules")):
+                return Place(keyword, parent)
+            if called == "dl.table" or isinstance(parent, (ast.List, ast.ListComp)):
+                holder = ROW
+            node = parent
+        return Place(holder)
+
+
 class Explainer:
     """Explains new parameters after each cell.
 
     A keyword belongs to the function that is called, or else to the model that the call names. If the call
     names none, it belongs to the last named model that has such a parameter and accepts the value.
+    The keywords of a dict belong together: to one model, to a model and its search, or to one table of a
+    model. A keyword whose owner is not known gets no explanation.
     """
 
     def __init__(self, models: Sequence[str]) -> None:
@@ -83,37 +136,57 @@ class Explainer:
         self.explained: set[tuple[str, str]] = set()
         self._folds: dict[str, list[tuple[str, str]]] = {}  # by cell, so a rerun shows the same fold
 
-    def _meanings(self, call: ast.Call, names: Mapping[str, object]) -> Iterator[tuple[str, str]]:
+    def _explain_dict(
+        self, call: ast.Call, place: Place, names: Mapping[str, object]
+    ) -> Iterator[tuple[str, str]]:
+        keywords = {keyword.arg: keyword.value for keyword in call.keywords if keyword.arg}
+        if "name" in keywords and (inner := _named_models([keywords["name"]], names)):
+            yield from _explain(call, {}, [find(inner[0])._settable])
+            return
+        taker = _named_models(place.call.args[:1], names) if place.call else []
+        models = list(map(find, taker or self.models))
+        owners: list[tuple[Mapping[str, str], list[Mapping[str, Field]]]] = []
+        for search in ([], [find(SEARCH)._settable]) if place.holder is None else ():
+            owners += [(CALL_OPTION_MEANINGS, [model._settable, *search]) for model in models]
+        owners += [
+            ({}, [cells, {column.name: column for column in model.field(table).table.columns}])
+            for model in models
+            for table, cells in model._settable_cells.items()
+            if place.holder in (ROW, table) or not any(place)
+        ]
+        for options, tables in owners:
+            meanings = dict(_explain(call, options, tables))
+            if keywords.keys() - RESERVED <= meanings.keys():
+                yield from meanings.items()
+                return
+
+    def _meanings(self, call: ast.Call, cell: Cell, names: Mapping[str, object]) -> Iterator[tuple[str, str]]:
         called = ast.unparse(call.func)
         models = _named_models(call.args[:1], names) or self.models
-        if called == "dl.fault":
-            options, models = FAULT_OPTION_MEANINGS, []
+        if called in CALLS and call.args and inspect.isfunction(names.get(ast.unparse(call.args[0]))):
+            yield from _explain(call, CALL_OPTION_MEANINGS, [])  # the model is the reader's own
+        elif called == "dict":
+            yield from self._explain_dict(call, cell.find_place(call), names)
+        elif called == "dl.fault":
+            yield from _explain(call, FAULT_OPTION_MEANINGS, [])
         elif called == "dl.search_schedules":
-            options, models = CALL_OPTION_MEANINGS | SEARCH_OPTION_MEANINGS, [SEARCH, *models]
+            options = CALL_OPTION_MEANINGS | SEARCH_OPTION_MEANINGS
+            yield from _explain(call, options, [find(model)._settable for model in (SEARCH, *models)])
         elif called in CALLS and models:
-            options = CALL_OPTION_MEANINGS
-            if called == "dict":  # its settings may be meant for a search
-                models = [*models, SEARCH]
-        else:
-            return
-        for keyword in call.keywords:
-            name = keyword.arg or ""
-            fields = [model.field(name) for model in map(find, models) if name in model._settable]
-            fields = [field for field in fields if _accepts(field, keyword.value)]
-            if name in options or fields:
-                yield name, options.get(name) or _meaning(fields[0])
+            yield from _explain(call, CALL_OPTION_MEANINGS, [find(model)._settable for model in models])
 
     def fold(self, source: str, names: Mapping[str, object], cell: str) -> str:
         """Return the table for a cell that has just run, and remember its rows; "" if nothing is new."""
         try:
-            nodes = list(ast.walk(ast.parse("" if HIDDEN.search(source) else source)))
+            syntax = Cell("" if HIDDEN.search(source) else source)
         except SyntaxError:  # an IPython magic is not Python
             return ""
+        nodes = syntax.nodes
         model_names = _named_models(nodes, names)
         self.models = list(dict.fromkeys([*model_names, *_preset_models(nodes), *self.models]))
         self.explained -= set(self._folds.get(cell, ()))
         calls = sorted((node for node in nodes if isinstance(node, ast.Call)), key=lambda call: call.lineno)
-        used_parameters = dict.fromkeys(row for call in calls for row in self._meanings(call, names))
+        used_parameters = dict.fromkeys(row for call in calls for row in self._meanings(call, syntax, names))
         new_parameters = self._folds[cell] = [row for row in used_parameters if row not in self.explained]
         self.explained.update(new_parameters)
         rows = [[f"<code>{name}</code>", _page.inline(meaning)] for name, meaning in new_parameters]
