@@ -32,6 +32,7 @@ DRAWN = "distlab-drawn"  # the class of an element that exists only where widget
 # Hide the error that Jupyter shows above a twin when it cannot draw the widget.
 UNDRAWN = markup.style(f".jp-OutputArea-child:has(+ * .distlab-twin):not(:has(.{DRAWN})){{display:none}}")
 LINES = ("p", "div", "li", "tr", "br", "pre", "summary", "legend", "section", "h1", "h2", "h3", "h4")
+RUN_ALL = "If you have just opened this notebook or restarted its kernel, run all cells first."
 VOID = ("br", "hr", "img", "input")
 
 
@@ -117,11 +118,15 @@ def call(function: str, /, *args: object, **keywords: object) -> str:
 
 
 def to_type(sentence: str, *lines: str) -> str:
-    """Return HTML with `sentence`, which is already HTML, followed by `lines` as a block of code."""
+    """Return HTML with `sentence`, which is already HTML, followed by `lines` as a block of code.
+
+    A notebook saves this, so it may be read beside a new kernel, which lacks the variables.
+    """
     css = "margin:.4em 0;padding:.5em .8em;border-radius:8px;background:rgba(139,147,161,.16);"
     css += "white-space:pre-wrap;overflow-wrap:anywhere;font-family:ui-monospace,Menlo,Consolas,monospace"
     code = markup.escape("\n".join(lines), quote=False)
-    return f'<p>{sentence}</p><pre class="to-type" style="{css}">{code}</pre>'
+    first = "" if front_end.at_prompt() else f"<p><small>{RUN_ALL}</small></p>"
+    return f'{first}<p>{sentence}</p><pre class="to-type" style="{css}">{code}</pre>'
 
 
 def name_of(thing: object) -> str:

@@ -1,7 +1,8 @@
 """Answers and guesses as earlier releases recorded them.
 
 An answer is an entry in the outputs of a notebook and in `.distlab/`; see `lesson/_record.py`. Entries of
-0.2.0 lack `id` and `edition`. A guess is an entry of `predictions.json`. Those of 0.1.0 lack `options`.
+0.2.0 lack `id` and `edition`, and those of a guess up to 0.5.0 lack `question`.
+A saved guess is an entry of `predictions.json`. Those of 0.1.0 lack `options`.
 """
 
 from __future__ import annotations
@@ -33,6 +34,18 @@ def select_edition(
         for entry in entries
         if (entry["edition"] == edition if "edition" in entry else entry not in others)
     ]
+
+
+def select_guess(entry: JsonObject, question: str) -> JsonObject | None:
+    """Return the guess that an entry holds for the question with this digest, or None.
+
+    An entry without a digest can have a second guess at the same question, which does not count.
+    """
+    if "question" not in entry:
+        guess = entry["first"]
+    else:
+        guess = entry["last"] if entry["question"] == question else None
+    return guess if isinstance(guess, dict) else None
 
 
 def identify_question(guess: JsonObject) -> str:

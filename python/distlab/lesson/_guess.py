@@ -15,6 +15,7 @@ from numpy.typing import ArrayLike
 from distlab._base import units
 from distlab._markup.markup import escape
 from distlab._pages import twin
+from distlab._stored import answers
 from distlab.lesson import _grade, _page, _panel, _record, _store, _typed
 from distlab.lesson._curves import Curves
 from distlab.lesson._range import Guess
@@ -33,6 +34,12 @@ def on_record(question: JsonObject) -> str:
     """Return an HTML note if the reader's next guess will not be the stored one, and otherwise ""."""
     remark = _store.remark(question) if _page.person() else ""
     return f"<p><small>{escape(remark)}</small></p>" if remark else ""
+
+
+def _read_form(answer: _panel.Answer) -> tuple[Sequence[str], float | None, float | None]:
+    """Return the options and the ends of the range that the values of a form hold."""
+    low, high = (float(answer[name][0]) if name in answer else None for name in ("low", "high"))
+    return answer.get("choice", answer.get("order", ())), low, high
 
 
 class Poll:
@@ -74,6 +81,7 @@ class Poll:
         self.record = _record.Record(lesson, _record.GUESS, "The first guess counts.")
         self.measured = math.nan  # the measured answer to `number`; NaN until a plot has supplied it
         self._has_result = False
+        self.is_restored = False  # whether `committed` comes from an earlier kernel
         self._widget: Panel | None = None
         self._place: twin.Twin | None = None
         self._name = ""  # the expression that names this guess in the notebook
@@ -87,13 +95,31 @@ class Poll:
         return dict(self.lesson.key.get("guess", {}))
 
     def resume(self, previous: Poll | None) -> None:
-        """Keep the reader's guess if they have already answered this question in this kernel."""
+        """Keep the reader's guess if they have answered this question, in this kernel or an earlier one."""
         question_attributes = ("question", "kind", "options", "number")
         if previous is not None and all(
             getattr(previous, name) == getattr(self, name) for name in question_attributes
         ):
-            self.committed = previous.committed
+            self.committed, self.is_restored = previous.committed, previous.is_restored
             self._take_over(previous)
+        if self.committed is None and _page.attended():
+            self.committed = self._read_recorded()
+            self.is_restored = self.committed is not None
+
+    @property
+    def digest(self) -> str:
+        """A text that changes with the question. The record stores it beside the answer."""
+        return str(_grade.secret(self.question, self.kind, self.number, self.unit, *sorted(self.options)))
+
+    def _read_recorded(self) -> _panel.Answer | None:
+        """Return the recorded guess, if there is one that answers this question."""
+        entry = self.record.entry if _record.is_on() else None
+        recorded = answers.select_guess(entry, self.digest) if entry else None
+        try:
+            fits = recorded and self._check(*_read_form(recorded)).keys() == recorded.keys()
+        except (ValueError, TypeError, LookupError):  # its options have changed, or the record is damaged
+            return None
+        return recorded if fits else None
 
     def _take_over(self, previous: Poll) -> None:
         """Copy further state from an earlier poll of the same question. Subclasses override this."""
@@ -162,27 +188,33 @@ class Poll:
         self._place.show(_panel.block(_panel.card("Your guess", body), {}))
 
     def _take(self, answer: _panel.Answer) -> JsonObject:
-        """Commit the answer sent by the panel's form, and return the receipt for the panel."""
-        ends = {name: float(answer[name][0]) for name in ("low", "high") if name in answer}
-        self.commit(*answer.get("choice", answer.get("order", ())), **ends)
-        return self.record.receipt()
+        """Commit the answer sent by the panel's form, and return the guess that counts."""
+        options, low, high = _read_form(answer)
+        self.commit(*options, low=low, high=high)
+        return {"committed": self.committed} | self.record.receipt()
+
+    def _check(self, options: Sequence[str], low: float | None, high: float | None) -> _panel.Answer:
+        """Return a guess as the values of the form, or raise ValueError if it does not fit the question."""
+        count = {"order": len(self.options), "number": 0}.get(self.kind, 1)
+        if len(options) != count or len(set(options) & set(self.options)) != count:
+            raise ValueError(f"expected {count} of the options {list(self.options)}, got {list(options)}")
+        answer = {"order" if self.kind == "order" else "choice": list(options)} if options else {}
+        if self.number:
+            if isinstance(low, str) or isinstance(high, str):
+                raise TypeError(f"low and high must be numbers without a unit, got {low!r} and {high!r}")
+            if low is None or high is None or not -math.inf < low <= high < math.inf:
+                raise ValueError(f"expected a range with low <= high, got low={low}, high={high}")
+            answer |= {"low": [str(low)], "high": [str(high)]}
+        elif low is not None or high is not None:
+            raise ValueError("this guess asks for no range")
+        return answer
 
     def commit(self, *options: str, low: float | None = None, high: float | None = None) -> None:
         """Record a guess: the key of one option or all keys in order, and the range if one is asked for."""
         if self.committed is not None:
             _page.show(_page.box("You have committed already, and the first guess counts.", "blue"))
             return
-        count = {"order": len(self.options), "number": 0}.get(self.kind, 1)
-        if len(options) != count or len(set(options) & set(self.options)) != count:
-            raise ValueError(f"expected {count} of the options {list(self.options)}, got {list(options)}")
-        answer = {"order" if self.kind == "order" else "choice": list(options)} if options else {}
-        if self.number:
-            if low is None or high is None or not -math.inf < low <= high < math.inf:
-                raise ValueError(f"expected a range with low <= high, got low={low}, high={high}")
-            answer |= {"low": [str(low)], "high": [str(high)]}
-        elif low is not None or high is not None:
-            raise ValueError("this guess asks for no range")
-        self.committed = answer
+        answer = self.committed = self._check(options, low, high)
         self._save()
         if self._widget is not None:
             self._widget.facts = json.dumps(json.loads(self._widget.facts) | {"answer": answer})
@@ -202,10 +234,12 @@ class Poll:
         }
 
     def _save(self) -> None:
+        if self.is_restored and not _store.has(self._entry()):
+            return  # the notebook comes from another folder, and may be somebody else's
         if answer := self.committed:
-            low, high = (float(answer[name][0]) if name in answer else None for name in ("low", "high"))
+            options, low, high = _read_form(answer)
             inside = low is not None and high is not None and low <= self.measured <= high
-            choice = ", ".join(answer.get("choice", answer.get("order", ())))
+            choice = ", ".join(options)
             _store.save(self._entry() | {"choice": choice, "low": low, "high": high, "inside": inside})
 
     def axes(self) -> dict[str, Any]:

@@ -275,17 +275,20 @@ class Record:
         if kernel is not None and _message_type(kernel.get_parent()) == "execute_request":
             self.place()
 
-    def add(self, answer: object, words: str) -> None:
-        """Record an answer. The same answer twice in a row is one attempt, so that cells can run again."""
+    def add(self, answer: object, words: str, **more: str) -> None:
+        """Record an answer. The same answer twice in a row is one attempt, so that cells can run again.
+
+        `more` is stored beside the last answer.
+        """
         if not is_on():
             return
         answer, (lesson, learner_name, task) = plain(answer), self.key
         first_attempt = {"id": uuid.uuid4().hex, "edition": self._number, "first": answer}
         entry: JsonObject = self.entry or first_attempt | {"attempts": 0, "opened": 0, "offered": 0}
-        if not entry["attempts"] or entry["last"] != answer:
+        if not entry["attempts"] or entry["last"] != answer or not more.items() <= entry.items():
             identity = {"lesson": lesson, "task": task, "learner": learner_name, "version": _core.VERSION}
             last = {"last": answer, "words": words[:WORDS_MAX], "time": int(time.time())}
-            self._keep(entry | identity | last | {"attempts": entry["attempts"] + 1})
+            self._keep(entry | identity | last | more | {"attempts": entry["attempts"] + 1})
 
     def solution(self, how: str) -> None:
         """Record that the worked solution is "opened" or "offered"."""
@@ -347,11 +350,11 @@ def of_guess(poll: Poll) -> Callable[[], None]:
     poll.record.place()
 
     def record_guess() -> None:
-        if answer := poll.committed:
+        if (answer := poll.committed) and not poll.is_restored:
             words = [words_of(poll.options[key]) for key in answer.get("choice", answer.get("order", ()))]
             if "low" in answer:
                 words.append(f"{float(answer['low'][0]):g} to {float(answer['high'][0]):g} {poll.unit}")
-            poll.record.add(answer, "; ".join(words).strip())
+            poll.record.add(answer, "; ".join(words).strip(), question=poll.digest)
 
     return record_guess
 

@@ -49,12 +49,17 @@ def _asked(entry: JsonObject) -> tuple[object, ...]:
     return entry["lesson"], entry.get("question"), sorted(map(str, entry.get("options") or ()))
 
 
+def has(question: JsonObject) -> bool:
+    """Whether a guess at this question is stored."""
+    return any(_asked(entry) == _asked(question) for entry in load())
+
+
 def remark(question: JsonObject) -> str:
     """What a reader should know before they commit to this question; usually nothing."""
     path = place()
     if path is None:
         return ""
-    if any(_asked(entry) == _asked(question) for entry in load()):
+    if has(question):
         return f"You have guessed here before. You can guess again, but {path} keeps your first guess."
     nearest = next(folder for folder in path.absolute().parents if os.path.exists(folder))
     if not (nearest.is_dir() and os.access(nearest, os.W_OK)):

@@ -38,8 +38,9 @@ def guess(name: str, kind: str, keys: Sequence[str], number: str, unit: str) -> 
     line = twin.call(f"{name}.commit", *(keys if kind == "order" else keys[:1]), **ends)
     range_prompt = f"{number}: give a range that you are 90 % sure of{f', in {unit}' if unit else ''}."
     sentence = f"{RUN}, with {' and '.join(filter(None, placeholders))}. It opens the plot below."
+    sentence = f"{_page.inline(range_prompt)} {sentence}" if number else sentence
     rerun_hint = '<p class="aside">If cells below stay closed, run them again.</p>'
-    return (_page.paragraphs(range_prompt) if number else "") + twin.to_type(sentence, line) + rerun_hint
+    return twin.to_type(sentence, line) + rerun_hint
 
 
 def committed(answer: _panel.Answer) -> str:
