@@ -7,7 +7,7 @@ Without a kernel the page shows a list of moves that reaches the goal.
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from types import ModuleType
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from distlab._inputs.choices import Choices
@@ -15,9 +15,10 @@ from distlab._pages import twin
 from distlab._studies.search.result import ScheduleSearch
 from distlab._studies.search.schedules import search_schedules
 from distlab.lesson import _page, _typed
+from distlab.lesson._buttons import Buttons
 
 if TYPE_CHECKING:
-    from ipywidgets import Button, Widget
+    from ipywidgets import Widget
 
     from distlab.lesson._activities import Activities
 
@@ -67,8 +68,9 @@ class Adversary:
         return WON if text.count(self.reach[0]) >= self.reach[1] else OPEN
 
     def take(self, move: str) -> None:
-        """Make the first possible move that begins with these words."""
-        for words, schedule in self.now.possible.items():
+        """Make the move with these words, or else the first possible move that begins with them."""
+        exact_first = sorted(self.now.possible.items(), key=lambda offer: _page.said(offer[0]) != move)
+        for words, schedule in exact_first:
             if _page.said(words).startswith(move):
                 self.path.append(self._after(schedule))
                 self._changed()
@@ -97,9 +99,10 @@ class Adversary:
 
         def build() -> tuple[Widget, ...]:
             self.words, self.buttons, self.picture = tools.HTML(), tools.VBox([]), tools.HTML()
-            self._watchers.append(lambda: self._show(tools))
-            self._show(tools)
-            return self.words, self.buttons, self.picture
+            buttons = Buttons(tools)
+            self._watchers.append(lambda: self._show(buttons))
+            self._show(buttons)
+            return (buttons.box(self.words, self.buttons, self.picture),)
 
         def static_html() -> str:
             lines = [twin.call("take", move) for move in self._offered()] + (
@@ -139,15 +142,12 @@ class Adversary:
     def _offered(self) -> list[str]:
         return [_page.said(words) for words in self.now.possible] if self.status == OPEN else []
 
-    def _show(self, tools: ModuleType) -> None:
+    def _show(self, buttons: Buttons) -> None:
         self.words.value = self._board()
-        buttons = [self._button(tools, move, lambda move=move: self.take(move)) for move in self._offered()]
+        make = partial(buttons.make, layout={"width": "520px"})
+        offered = [make(move, partial(self.take, move)) for move in self._offered()]
         if len(self.path) > 1:
-            buttons.append(self._button(tools, "Take the last move back", self.back, "warning"))
-        self.buttons.children = buttons
+            offered.append(make("Take the last move back", self.back, button_style="warning"))
+        self.buttons.children = offered
+        buttons.advance()
         self.picture.value = self._diagram()
-
-    def _button(self, tools: ModuleType, words: str, act: Callable[..., None], style: str = "") -> Button:
-        button = tools.Button(description=words, layout={"width": "520px"}, button_style=style)
-        button.on_click(lambda _: act())
-        return button

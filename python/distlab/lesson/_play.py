@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Callable
+from functools import partial
 from types import ModuleType
 from typing import TYPE_CHECKING
 
@@ -16,6 +17,7 @@ from distlab._base.checks import unknown
 from distlab._markup.markup import escape
 from distlab._pages import twin
 from distlab.lesson import _page, _typed
+from distlab.lesson._buttons import Buttons
 
 if TYPE_CHECKING:
     from ipywidgets import Widget
@@ -172,18 +174,16 @@ class Play:
     def build(self, tools: ModuleType, head: str) -> Widget:
         """The game as buttons."""
         board, choices = tools.HTML(), tools.VBox([])
-        restart_button = tools.Button(description="Begin again", icon="refresh")
+        buttons = Buttons(tools)
 
         def show() -> None:
             board.value = self._board(head)
-            buttons = []
-            for name in self._offered():
-                button = tools.Button(description=_page.said(name), layout={"width": "360px"})
-                button.on_click(lambda _, name=name: self.go(name))
-                buttons.append(button)
-            choices.children = tuple(buttons)
+            choices.children = [
+                buttons.make(_page.said(name), partial(self.go, name), layout={"width": "360px"})
+                for name in self._offered()
+            ]
+            buttons.advance()
 
-        restart_button.on_click(lambda _: self.restart())
         self._watchers.append(show)
         self.restart()
-        return tools.VBox([board, choices, restart_button])
+        return buttons.box(board, choices, buttons.make("Begin again", self.restart, icon="refresh"))

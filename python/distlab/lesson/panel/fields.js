@@ -1,5 +1,7 @@
 /* The form fields of a guess or a task: reading and setting their values, and their event listeners. */
 
+import { keyOfInputs } from "../../_live/current.js";
+
 /** @typedef {Record<string, string[]>} Answer the values of each field, in their order */
 
 /** @param {HTMLFormElement} form */
@@ -25,8 +27,7 @@ export function fillIn(form, answer) {
  * Add the listeners that show a slider's value and move the items of an ordered list.
  * @param {HTMLFormElement} form
  */
-export function enliven(form) {
-  form.addEventListener("beforeinput", (event) => event.stopPropagation()); // JupyterLab would cancel Enter
+export function listenToFields(form) {
   for (const input of form.querySelectorAll("input")) {
     const { shown } = input.dataset;
     if (!shown) continue;
@@ -42,19 +43,29 @@ export function enliven(form) {
       const item = button.closest("li");
       if (button.value === "up" && item?.previousElementSibling) item.after(item.previousElementSibling);
       if (button.value === "down" && item?.nextElementSibling) item.before(item.nextElementSibling);
+      item?.dispatchEvent(new Event("input", { bubbles: true }));
     });
 }
 
 /** @type {(form: HTMLFormElement, words: string) => void} */
 export const setStatus = (form, words) => form.querySelector("[role=status]")?.replaceChildren(words);
 
-/** @type {(form: HTMLFormElement, act: (answer: Answer) => Promise<void>) => void} */
+/**
+ * Call `act` for each submitted answer, unless the same one is still under way.
+ * @type {(form: HTMLFormElement, act: (answer: Answer) => Promise<void>) => void}
+ */
 export function onAnswer(form, act) {
+  /** @type {string[]} */
+  const underWay = [];
   form.addEventListener("submit", async (event) => {
     event.preventDefault();
-    if (form.ariaBusy) return;
+    const answer = answerIn(form);
+    const key = keyOfInputs(answer);
+    if (underWay.at(-1) === key) return;
+    underWay.push(key);
     form.ariaBusy = "true";
-    await act(answerIn(form)).catch((error) => setStatus(form, error.message));
-    form.ariaBusy = null;
+    await act(answer).catch((error) => setStatus(form, error.message));
+    underWay.splice(underWay.indexOf(key), 1);
+    if (underWay.length === 0) form.ariaBusy = null;
   });
 }

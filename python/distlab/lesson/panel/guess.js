@@ -1,5 +1,6 @@
 /* A guess: the form that takes it, and the picture that shows it beside the result. */
 
+import { readNumber } from "../../_live/numbers.js";
 import { fillIn, onAnswer, setStatus } from "./fields.js";
 
 /** @import {Answer} from "./fields.js" */
@@ -14,20 +15,13 @@ import { fillIn, onAnswer, setStatus } from "./fields.js";
  * @property {Scale | null} scale
  */
 
-/** Parse a typed number. In "1,500" the comma separates thousands; in "1,5" it is a decimal comma. */
-const numberIn = (/** @type {string} */ typed) =>
-  /^\s*-?[1-9]\d{0,2}(,\d{3})+(\.\d*)?\s*$/.test(typed)
-    ? Number(typed.replaceAll(",", ""))
-    : Number(typed.replaceAll(" ", "").replace(",", ".") || Number.NaN);
-
 /**
  * @param {Answer} answer
  * @returns {Answer}
  */
 function checkedGuess(answer) {
   if (!answer.low) return answer;
-  const [low, high] = [answer.low[0], answer.high[0]].map(numberIn);
-  if (!Number.isFinite(low + high)) throw new Error("Your range needs two numbers, without units.");
+  const [low, high] = [readNumber(answer.low[0], "From"), readNumber(answer.high[0], "To")];
   if (low > high) throw new Error("Your range runs from the smaller to the larger number.");
   return { ...answer, low: [String(low)], high: [String(high)] };
 }
@@ -60,13 +54,14 @@ export function lockGuess(form, answer) {
   setStatus(form, "Committed. The result is open below.");
 }
 
-/** @type {(form: HTMLFormElement, commit: (answer: Answer) => Promise<unknown>) => void} */
-export const askGuess = (form, commit) =>
-  onAnswer(form, async (typed) => {
-    const answer = checkedGuess(typed);
-    await commit(answer);
-    lockGuess(form, answer);
-  });
+/**
+ * @param {HTMLFormElement} form
+ * @param {(answer: Answer) => Promise<Answer>} commit returns the guess that counts, maybe an earlier one
+ */
+export function askGuess(form, commit) {
+  form.addEventListener("input", () => setStatus(form, "")); // a complaint was about the text before
+  onAnswer(form, async (typed) => lockGuess(form, await commit(checkedGuess(typed))));
+}
 
 /** @type {(scale: Scale, low: number, high: number) => string} */
 function rangeBar(scale, low, high) {

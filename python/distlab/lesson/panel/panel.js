@@ -1,8 +1,9 @@
 /* The panels of a lesson: a guess, its result, a task, a verdict. In a notebook, answers go to the kernel.
  * On a static page, the verdicts are stored with the panel. _panel.py is the Python side. */
 
+import { countClicksOnce } from "../../_stage/player/input.js";
 import { askKernel, reconnectIfLate } from "../../_stage/player/kernel.js";
-import { enliven, setStatus } from "./fields.js";
+import { listenToFields, setStatus } from "./fields.js";
 import { askGuess, lockGuess, openExplanation, showGuess } from "./guess.js";
 import { askTask, offeredStage, showVerdict, storedGrader } from "./task.js";
 
@@ -22,7 +23,8 @@ import { askTask, offeredStage, showVerdict, storedGrader } from "./task.js";
  * `mark` is the CSS class of the up-to-date "Recorded" line; `lost` is the warning if the cell lacks it.
  * @typedef {{mark: string, lost: string}} Receipt
  */
-/** @typedef {WidgetModel<Judged & {recorded?: Receipt}>} PanelModel */
+/** @typedef {Judged & {recorded?: Receipt, committed?: Answer}} Reply */
+/** @typedef {WidgetModel<Reply>} PanelModel */
 
 const KERNEL_PATIENCE = 120_000; // ms
 const DRAWING = 2000; // ms that a notebook may need to draw an output
@@ -31,7 +33,8 @@ const DRAWING = 2000; // ms that a notebook may need to draw an output
 function openPanel(host, html, facts, css) {
   const root = /** @type {HTMLElement} */ (offeredStage().themedRoot(host, css, "").parentElement);
   root.innerHTML = html;
-  root.querySelectorAll("form").forEach(enliven);
+  countClicksOnce(root);
+  root.querySelectorAll("form").forEach(listenToFields);
   if (facts.judged) showVerdict(root, facts.judged);
   if (facts.result && facts.answer) showGuess(root, facts.result, facts.answer);
   if (facts.answer) openExplanation(host);
@@ -68,6 +71,7 @@ function guessOnPage(form, name, show) {
   askGuess(form, async (answer) => {
     open(answer);
     storage?.setItem(name, JSON.stringify(answer));
+    return answer;
   });
 }
 
@@ -113,9 +117,9 @@ function warnUnlessShown(host, { mark, lost }) {
   }).observe(cell, { childList: true, subtree: true });
 }
 
-/** @type {(model: PanelModel, host: HTMLElement) => (answer: Answer) => Promise<Judged>} */
+/** @type {(model: PanelModel, host: HTMLElement) => (answer: Answer) => Promise<Reply>} */
 const kernelGrader = (model, host) => async (answer) => {
-  /** @type {(reply: Judged & {recorded?: Receipt}) => void} */
+  /** @type {(reply: Reply) => void} */
   const onReply = ({ recorded }) => {
     host.dataset.awaits = recorded?.mark ?? "";
     if (recorded) setTimeout(warnUnlessShown, DRAWING, host, recorded);
@@ -147,7 +151,7 @@ export const panelWidget = (css) => ({
       const { answer } = read();
       if (answer) lockGuess(form, answer);
     };
-    askGuess(form, kernelGrader(model, host));
+    askGuess(form, async (answer) => (await kernelGrader(model, host)(answer)).committed ?? answer);
     model.on("change:facts", lock);
     model.on("change:facts", () => read().answer && openExplanation(host));
     lock();

@@ -1,7 +1,8 @@
 /* A task: its scene, its form, and the verdict on an answer with the run that shows why. */
 
+import { Current } from "../../_live/current.js";
 import { inflate } from "../../_stage/player/packed.js";
-import { onAnswer, setStatus } from "./fields.js";
+import { answerIn, onAnswer, setStatus } from "./fields.js";
 
 /** @import {Answer} from "./fields.js" */
 /** @import {Stage} from "../../_stage/player/offer.js" */
@@ -48,19 +49,41 @@ export const storedGrader = (packed) => async (answer) => {
 };
 
 /**
+ * Judge each submitted answer, and show its verdict only while the form holds that answer.
+ * @type {(root: HTMLElement, form: HTMLFormElement, grader: (answer: Answer) => Promise<Judged>) => void}
+ */
+function judgeAnswers(root, form, grader) {
+  let failure = "";
+  /** @type {Promise<unknown> | undefined} */
+  let drawn;
+  const mark = (/** @type {boolean} */ isCurrent) => {
+    root.classList.toggle("outdated", !isCurrent || failure !== "");
+    setStatus(form, isCurrent ? failure : verdict.key ? "This answer has not been checked." : "");
+  };
+  /** @type {Current<Answer>} */
+  const verdict = new Current(form, () => answerIn(form), mark);
+  const show = (/** @type {Judged} */ judged) => {
+    drawn = showVerdict(root, judged);
+  };
+  onAnswer(form, async () => {
+    failure = "";
+    verdict.clear();
+    setStatus(form, "Checking…");
+    await verdict.run(grader, show, (error) => {
+      failure = error.message;
+    });
+    await drawn;
+  });
+}
+
+/**
  * @param {HTMLElement} root
  * @param {{given?: Shown, times?: number[]}} task `times`: the time at each position of a fault's slider
  * @param {(answer: Answer) => Promise<Judged>} grader
  */
 export async function askTask(root, { given, times }, grader) {
   const [form, place] = [root.querySelector("form"), root.querySelector(".given")];
-  if (form)
-    onAnswer(form, async (answer) => {
-      setStatus(form, "Checking…");
-      const judged = await grader(answer);
-      await showVerdict(root, judged);
-      setStatus(form, "");
-    });
+  if (form) judgeAnswers(root, form, grader);
   const player = given?.scene && place ? await showEvidence(place, given) : undefined;
   const when = form?.elements.namedItem("at");
   if (!player || !times || !(when instanceof HTMLInputElement)) return;
