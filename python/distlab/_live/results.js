@@ -19,15 +19,17 @@ const keywordOf = (name, code) =>
   name.includes(".") ? `**{${JSON.stringify(name)}: ${code}}` : `${name}=${code}`;
 
 /**
- * Return a setting with the defaults that a call in Python must state, since it would choose others.
+ * Return a setting as a call in Python must give it: with the defaults that Python would choose otherwise,
+ * and without the parameters that have no effect, which Python would refuse or switch on.
  * @param {Setting} setting
- * @param {Pick<CoreAnswer, "lengths" | "stated">} survey the core's answer to "unused" for this setting
+ * @param {Pick<CoreAnswer, "names" | "lengths" | "stated">} survey the core's answer to "unused"
  * @returns {Setting}
  */
-export const forPython = (setting, { lengths, stated }) => ({
-  ...setting,
-  set: { ...setting.set, ...(setting.derives ? {} : lengths), ...stated },
-});
+export function forPython(setting, { names, lengths, stated }) {
+  const applying = Object.entries(setting.set).filter(([name]) => !names?.includes(name));
+  const set = { ...Object.fromEntries(applying), ...(setting.derives ? {} : lengths), ...stated };
+  return { ...setting, set };
+}
 
 /**
  * Return the Python call that reproduces a setting's numbers.

@@ -42,6 +42,7 @@ import { Scene } from "./scene.js";
  * @property {string} [seed]
  * @property {number} [rep]
  * @property {Record<string, string>} [literals] parameters as Python, without the faults
+ * @property {Record<string, string>} [literalsWithClicks] the same once there are clicks, if they differ
  */
 /**
  * A reader's click. `harm` is the kind of fault, or "repair". If `inside` names a component, `node` and
@@ -233,12 +234,12 @@ export class Session {
 
   /** The Python that shows the same scene; empty if there is none. */
   python() {
-    const { call, literals } = this.payload;
+    const { call, literals, literalsWithClicks = literals } = this.payload;
     if (!call) return "";
     const faults = this.faults(this.changes);
     const parameters = Object.assign(
       {},
-      literals,
+      this.changes.clicks.length > 0 ? literalsWithClicks : literals,
       ...this.options(this.changes).map((option) => option.literals),
     );
     if (faults) parameters.faults = JSON.stringify(faults);

@@ -2,6 +2,7 @@
 
 import { runRequest } from "../../_live/core.js";
 import { asPython } from "../../_live/literal.js";
+import { forPython } from "../../_live/results.js";
 import { unpacked } from "./packed.js";
 import { describe } from "./recording.js";
 import { pageSimulator, sceneCore } from "./simulator.js";
@@ -57,32 +58,47 @@ export async function warmUp(setting) {
 }
 
 /**
+ * Return the core's survey of a setting to whose plan a fault of each of these kinds is added.
+ * @type {(setting: RunSetting, plan: string | null, harms: [string, string][], nodePrefix?: string) =>
+ *   Promise<import("../../_live/core.js").CoreAnswer>}
+ */
+function surveyWith(setting, plan, harms, nodePrefix = "") {
+  const rows = harms.map(([name, row]) => {
+    const ends = `node=${nodePrefix}0${name === "cut" ? `, peer=${nodePrefix}1` : ""}`;
+    return `${row}, ${ends}, at=0, lasts=1ms, by_hand=true`;
+  });
+  const faults = [...(plan && plan !== "none" ? [plan] : []), ...rows].join("; ");
+  return askAboutRun("unused", { ...setting, set: { ...setting.set, ...(faults && { faults }) } }, 0, []);
+}
+
+/**
  * Return the design without the kinds of fault that the core rejects for this setting.
  * @type {(design: Design, setting: RunSetting, plan: string | null, nodePrefix: string) => Promise<Design>}
  */
 async function withAcceptedFaults(design, setting, plan, nodePrefix) {
-  const before = plan && plan !== "none" ? `${plan}; ` : "";
-  const accepted = Object.entries(design.harms ?? {}).map(async ([name, row]) => {
-    const ends = `node=${nodePrefix}0${name === "cut" ? `, peer=${nodePrefix}1` : ""}`;
-    const set = { ...setting.set, faults: `${before}${row}, ${ends}, at=0, lasts=1ms, by_hand=true` };
-    return (await askAboutRun("unused", { ...setting, set }, 0, [])).names ? [[name, row]] : [];
-  });
+  const accepted = Object.entries(design.harms ?? {}).map(async (harm) =>
+    (await surveyWith(setting, plan, [harm], nodePrefix)).names ? [harm] : [],
+  );
   return { ...design, harms: Object.fromEntries((await Promise.all(accepted)).flat()) };
 }
 
 /**
- * Return the Python call that reproduces a run, in the form that `ModelRun.about` writes.
- * @type {(setting: RunSetting, rep: number) => Promise<Partial<Opening>>}
+ * Return the Python call that reproduces a run, in the form that `ModelRun.about` writes. A click can give
+ * a parameter an effect, so the call has other parameters once there are clicks.
+ * @type {(setting: RunSetting, rep: number, payload: Opening) => Promise<Partial<Opening>>}
  */
-async function pythonCallOf(setting, rep) {
+async function pythonCallOf(setting, rep, { faults, design }) {
   const { model, seed } = setting;
-  // Python would derive other lengths, and move some defaults, unless the call states them.
-  const { lengths, stated } = await askAboutRun("unused", setting, 0, []);
-  const set = { ...setting.set, ...lengths, ...stated };
+  /** @param {[string, string][]} harms */
+  const literalsWith = async (harms) => {
+    const { set } = forPython({ ...setting, reps: 1 }, await surveyWith(setting, faults, harms));
+    return Object.fromEntries(Object.entries(set).map(([name, text]) => [name, asPython(text)]));
+  };
   const first = `("${model}", seed=${seed}`;
   return {
     call: rep ? [`dl.sweep${first}`, `, reps=${rep + 1}).replay(0, ${rep})`] : [`dl.run${first}`, ")"],
-    literals: Object.fromEntries(Object.entries(set).map(([name, text]) => [name, asPython(text)])),
+    literals: await literalsWith([]),
+    literalsWithClicks: await literalsWith(Object.entries(design.harms ?? {})),
   };
 }
 
@@ -102,7 +118,6 @@ export async function openSetting(setting, rep, { key, columns = [], window = nu
   /** @type {Opening} */
   const payload = {
     ...staging,
-    ...(key ? {} : await pythonCallOf(setting, rep)),
     ...{ title: model, topic: model, question: `A run of ${model}`, seed: String(seed), rep, faults, window },
     ...{ lasts: null, slowed: [], controls: [], components: [], remark: "", open: "" },
     outcome: { params: {}, result: {} },
@@ -121,6 +136,7 @@ export async function openSetting(setting, rep, { key, columns = [], window = nu
     if (part && design) payload.components.push({ name, design, names: part.names });
   }
   payload.design = await withAcceptedFaults(payload.design, setting, faults, "");
+  if (!key) Object.assign(payload, await pythonCallOf(setting, rep, payload));
   /** @type {Simulator} */
   const simulate = async (changed, part, open) =>
     part === window && !open && Object.keys(changed).length === 0
