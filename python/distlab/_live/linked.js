@@ -79,6 +79,8 @@ export class LinkedChart {
   why;
   asked = 0;
   following = 0;
+  /** @type {(() => void) | undefined} called when other runs are shown, or the reader has changed a scene */
+  onChange;
 
   /**
    * @param {HTMLElement} place
@@ -117,6 +119,10 @@ export class LinkedChart {
     pointer.draw(spec);
     this.chosen = this.chosen.map((run) => /** @type {Run} */ (pointer.placeOf(run)?.point.run ?? run));
     if (this.chosen.length > 0 && state() !== before) {
+      // What plays, or is about to, belongs to the old curve.
+      this.asked++;
+      this.stage.place.ariaBusy = "true";
+      this.tell();
       clearTimeout(this.following);
       this.following = setTimeout(() => this.watch(this.chosen), FOLLOW_AFTER_MS);
     }
@@ -232,6 +238,7 @@ export class LinkedChart {
     const { player, place } = this.stage;
     const warn = (byHand = false) => {
       this.find(".dl-warning").textContent = warning || (byHand ? MANUAL_FAULTS_WARNING : "");
+      this.onChange?.();
     };
     if (player && "session" in player) player.onChange = () => warn(player.session.changes.clicks.length > 0);
     this.shown = shown;

@@ -2,27 +2,44 @@
 
 import { asPython } from "./literal.js";
 
-/** @import {Estimate, Setting} from "./core.js" */
+/** @import {CoreAnswer, Estimate, Setting} from "./core.js" */
 
 /** @type {(estimate: Estimate, factor: number) => Estimate} */
-export const scaled = ({ mean, low, high, theory, agree }, factor) => ({
+export const scaled = ({ mean, low, high, theory, agree, note }, factor) => ({
   agree,
+  note,
   mean: mean * factor,
   low: low * factor,
   high: high * factor,
   theory: theory * factor,
 });
 
+/** @type {(name: string, code: string) => string} */
+const keywordOf = (name, code) =>
+  name.includes(".") ? `**{${JSON.stringify(name)}: ${code}}` : `${name}=${code}`;
+
 /**
- * Return the Python call that reproduces a setting's numbers, or with `asScene` its scene.
- * @type {(setting: Setting, asScene?: boolean) => string}
+ * Return a setting as a call in Python must give it: with the defaults that Python would choose otherwise,
+ * and without the parameters that have no effect, which Python would refuse or switch on.
+ * @param {Setting} setting
+ * @param {Pick<CoreAnswer, "names" | "lengths" | "stated">} survey the core's answer to "unused"
+ * @returns {Setting}
  */
-export function pythonLine({ model, set, x, xs = [], reps, seed }, asScene = false) {
+export function forPython(setting, { names, lengths, stated }) {
+  const applying = Object.entries(setting.set).filter(([name]) => !names?.includes(name));
+  const set = { ...Object.fromEntries(applying), ...(setting.derives ? {} : lengths), ...stated };
+  return { ...setting, set };
+}
+
+/**
+ * Return the Python call that reproduces a setting's numbers.
+ * @type {(setting: Setting) => string}
+ */
+export function pythonLine({ model, set, x, xs = [], reps, seed }) {
   const fixedParams = Object.entries(set).filter(([name]) => name !== x);
-  const values = fixedParams.map(([name, text]) => `${name}=${asPython(text)}`);
-  if (asScene) return `dl.run("${model}", ${[...values, `seed=${seed}`].join(", ")}).show()`;
+  const values = fixedParams.map(([name, text]) => keywordOf(name, asPython(text)));
   const list = `[${xs.map(asPython).join(", ")}]`;
-  const axis = x ? [x.includes(".") ? `**{${JSON.stringify(x)}: ${list}}` : `${x}=${list}`] : [];
+  const axis = x ? [keywordOf(x, list)] : [];
   return `dl.sweep("${model}", ${[...axis, ...values, `reps=${reps}`, `seed=${seed}`].join(", ")})`;
 }
 

@@ -1,6 +1,7 @@
 /* A scene and the reader's changes to it: chosen options, faults injected by clicks, and the time window.
  * This module does not use the DOM. */
 
+import { pythonCell } from "../../_live/literal.js";
 import { notesOf, unpackRecording } from "./recording.js";
 import { Scene } from "./scene.js";
 
@@ -41,6 +42,7 @@ import { Scene } from "./scene.js";
  * @property {string} [seed]
  * @property {number} [rep]
  * @property {Record<string, string>} [literals] parameters as Python, without the faults
+ * @property {Record<string, string>} [literalsWithClicks] the same once there are clicks, if they differ
  */
 /**
  * A reader's click. `harm` is the kind of fault, or "repair". If `inside` names a component, `node` and
@@ -230,20 +232,20 @@ export class Session {
     return { ...this.changes, clicks, window: [begin, until] };
   }
 
-  /** The line of Python that shows the same scene; empty if there is none. */
+  /** The Python that shows the same scene; empty if there is none. */
   python() {
-    const { call, literals } = this.payload;
+    const { call, literals, literalsWithClicks = literals } = this.payload;
     if (!call) return "";
     const faults = this.faults(this.changes);
     const parameters = Object.assign(
       {},
-      literals,
+      this.changes.clicks.length > 0 ? literalsWithClicks : literals,
       ...this.options(this.changes).map((option) => option.literals),
     );
     if (faults) parameters.faults = JSON.stringify(faults);
     const run = [call[0], ...Object.entries(parameters).map((pair) => pair.join("="))].join(", ") + call[1];
     const window = this.changes.window.map((time) => Number(time.toPrecision(12)));
     const inside = this.changes.open && `.component(${JSON.stringify(this.changes.open)})`;
-    return `${run}.show(window=(${window.join(", ")}))${inside}`;
+    return pythonCell(`${run}.show(window=(${window.join(", ")}))${inside}`);
   }
 }
