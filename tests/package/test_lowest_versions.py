@@ -11,7 +11,10 @@ from test_package import ALONE, ROOT, run
 # The quick tests of tables, plots, worker processes and stored files, and all tests of confinement.
 CHOICES = (
     ("quick", ["inputs", "samples", "outputs", "plots", "engine", "stored"]),
-    ("all", ["grading/test_confinement.py", "engine/test_default_processes.py"]),
+    (
+        "all",
+        ["grading/test_confinement.py", "engine/test_default_processes.py", "engine/test_killed_workers.py"],
+    ),
 )
 # It records what matplotlib chooses, such as the ticks of a logarithmic axis.
 OF_NEWEST = "--deselect=tests/python/plots/test_drawn_figures.py::test_session"
