@@ -144,8 +144,12 @@ class Rows:
         if self.is_cut and is_data[-1]:
             data += b'"\n'
 
+        # Before 3.1, pandas by default reads only 17 digits of a number, and counts leading zeros among them.
+        is_exact = tuple(map(int, pd.__version__.split(".")[:2])) >= (3, 1)
+        read_csv = pd.read_csv if is_exact else partial(pd.read_csv, float_precision="round_trip")
+
         def read(verbatim: Iterable[int]) -> DataFrame:
-            chunks = pd.read_csv(
+            chunks = read_csv(
                 io.BytesIO(data),
                 sep=self._separator,
                 decimal=decimal,
@@ -161,7 +165,7 @@ class Rows:
                 low_memory=False,
                 chunksize=CHUNK_CELLS // width + 1,
             )
-            return pd.concat(chunks).set_axis(self.lines[is_data])
+            return pd.concat(map(_without_booleans, chunks)).set_axis(self.lines[is_data])
 
         # pandas is much faster where it finds the type itself. If that changes a text, it is read again.
         (first_row,) = self.split([int(is_data.argmax())])
@@ -176,6 +180,12 @@ class Rows:
         if changed := [k for k in places if k not in verbatim and not _is_faithful(frame[k], k in texts)]:
             frame = read([*verbatim, *changed, *converted])
         return frame
+
+
+def _without_booleans(chunk: DataFrame) -> DataFrame:
+    """Keep True and False from becoming 1 and 0 when this chunk is joined to one with integers."""
+    places = [place for place, dtype in chunk.dtypes.items() if dtype.kind == "b"]
+    return chunk.astype(dict.fromkeys(places, object)) if places else chunk
 
 
 def _has_prefixed_numbers(data: bytes, separator: str) -> bool:
