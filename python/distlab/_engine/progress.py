@@ -127,6 +127,9 @@ class _CellOutput:
             line = text[1:].rstrip()
             self._output.update({"text/plain": line} if line else NO_OUTPUT, raw=True)
 
+    def flush(self) -> None:
+        """Do nothing. tqdm 4.60 calls this if the user has a bar open too."""
+
 
 def _in_notebook() -> bool:
     from distlab._base import browser, front_end

@@ -1,5 +1,6 @@
 """Progress and checkpoints of sweeps that only seem long: their clock is a stand-in."""
 
+import io
 import sys
 import threading
 from types import SimpleNamespace
@@ -7,6 +8,7 @@ from unittest import mock
 
 import numpy as np
 import pytest
+import tqdm
 
 import distlab as dl
 from distlab._base import browser
@@ -47,6 +49,17 @@ def test_a_notebook_shows_a_bar_after_one_second_of_ten(monkeypatch, progress, s
     sweep_slowly(seconds, progress=progress, reps=reps, executor=browser.AtOnce())
     assert any(f" 1/{reps} [" in text for text in texts) == bool(texts) == is_shown
     assert not any(texts[-1:]), "a saved notebook would keep the bar"
+
+
+def test_a_notebook_shows_a_bar_within_a_bar_of_the_user(monkeypatch):
+    display = mock.Mock()
+    monkeypatch.setattr(browser, "in_jupyterlite", lambda: True)
+    monkeypatch.setitem(sys.modules, "IPython.display", SimpleNamespace(display=display))
+    monkeypatch.setattr(tqdm.tqdm, "monitor_interval", 0)
+    with tqdm.tqdm(file=io.StringIO()):
+        sweep_slowly(0, progress=True, executor=browser.AtOnce())
+    first, *_, last = (call.args[0]["text/plain"] for call in display.return_value.update.call_args_list)
+    assert "/4 [" in first and not last
 
 
 def test_a_terminal_shows_a_bar_and_clears_it(capsys):
