@@ -19,6 +19,6 @@ def try_lock(path: str, seconds: float = 0) -> Iterator[bool]:
             import filelock
 
             with contextlib.suppress(OSError):  # which includes filelock.Timeout
-                stack.enter_context(filelock.FileLock(path, timeout=seconds))
+                stack.enter_context(filelock.FileLock(path, timeout=seconds, fallback_to_soft=False))
                 is_held = True
         yield is_held

@@ -33,9 +33,11 @@ def test_a_worker_stops_at_its_row_and_when_the_lock_is_free():
     assert not os.path.exists(driver.name)
 
 
-def test_a_sweep_goes_on_where_the_file_system_has_no_locks(monkeypatch):
+@pytest.mark.filterwarnings("error")
+@pytest.mark.parametrize("code", [errno.ENOLCK, errno.ENOSYS], ids=errno.errorcode.get)
+def test_a_sweep_goes_on_where_the_file_system_has_no_locks(monkeypatch, code):
     def refuse(*_):
-        raise OSError(errno.ENOLCK, "No locks available")
+        raise OSError(code, os.strerror(code))
 
     monkeypatch.setattr("fcntl.flock", refuse)
     with stop.Stop() as driver:
