@@ -174,3 +174,31 @@ def numbers():
     for name, ms in results.items():
         says(f"| {name} | # | # | # | # | # |", ms.size, ms.mean(), ms.std(ddof=1), ms.min(), ms.max())
         says(f"{name.capitalize()}: # ± # ms", ms.mean(), 2 * ms.std(ddof=1) / ms.size**0.5)
+
+
+def edit_seed():
+    """Try `seed=2` for another crash."""
+    first, again, other = (edited(seed, cell="run = dl.run(").run for seed in ("seed=1", "seed=1", "seed=2"))
+    assert first.downtime_mean == again.downtime_mean != other.downtime_mean
+
+
+def edit_last_timer():
+    """Suppose that the election had to wait for the *last* timer."""
+    outages = 1000 * edited(("min(", "max("), cell="def outage").by_hand.mean("downtime_mean")
+    says("about # ms for three servers, and # ms for fifteen", outages[0], outages[-1], to=10)
+
+
+def edit_1():
+    one, two = edited("nodes=[1, 2, 3, 4, 5, 7]", then='mine.show({"nodes": 2})').mine.mean("leaderless")[:2]
+    assert round(two / one) == 2
+
+
+def edit_2():
+    slower = edited("nodes=[1, 7]", 'restart=["15s", "25s"]', 'duration="600s"', "reps=6").mine
+    one, seven = slower.mean("leaderless")
+    assert list(one < seven) == [False, True]
+
+
+def edit_3():
+    one, five = edited("nodes=[1, 5]", "loss=[0.25, 0.35, 0.5]").mine.mean("leaderless")
+    assert list(five < one) == [True, False, False]

@@ -112,3 +112,23 @@ def numbers():
     says("a coverage of # %", warm_hits[1][0])
     says("only # % too high", 100 * float(warm.theory("latency_mean") / warm.theory("wait") - 1))
     says("with pauses gives # ms", rare_mean)
+
+
+def close_enough(*changes):
+    """The lengths of the runs that come within 5 % of the closed form."""
+    mine = edited(*changes, warns=["unsettled"]).mine
+    return list(mine.coords["jobs"][abs(mine.mean("latency_mean") / mine.theory("latency_mean") - 1) < 0.05])
+
+
+def edit_1():
+    assert close_enough() == [3000, 10_000]
+    assert close_enough("arrival_rate=25")[0] == 100 and not close_enough("arrival_rate=49")
+
+
+def edit_2():
+    assert close_enough("warmup_fraction=0.1") == [1000, 3000, 10_000]
+
+
+def edit_3():
+    latency = edited("arrival_rate=55", warns=["overload"]).mine.mean("latency_mean")
+    assert (latency[1:] > 1.5 * latency[:-1]).all()

@@ -162,3 +162,50 @@ def numbers():
     says("Your script raises a false alarm in # % of the tests with two", 100 * by_hand.mean("script")[1])
     says("the script raises a false alarm in # % of the tests", alarms[1])
     says("passes # % of the tests with one client, and # % with sixteen", passed[0], passed[-1])
+
+
+def edit_last_read():
+    """let the last read in `history` return 1, and run both cells again"""
+    from distlab.lesson.graders.histories import checked
+
+    turn = edited(('"read", 2, 100', '"read", 1, 100'), cell="history = [", until="picture(history)")
+    assert not checked(turn.history).valid
+
+
+def edit_middle():
+    """Let the script put each point in the *middle* of its bar."""
+    middle = "call=(bar.call + bar.reply) / 2, reply=(bar.call + bar.reply) / 2"
+    two = edited(("call=bar.reply", middle), cell="def one_test").by_hand.sel(clients=2)
+    says("about # % of the tests still raise one", 100 * two.mean("script"))
+
+
+def missed(*changes):
+    return edited(*changes).mine.mean("is_linearizable")
+
+
+def edit_1():
+    thousand, more = missed("ops=[1000, 3000]")
+    assert thousand > 0.05 > more
+    thousand, more = missed("ops=[10_000, 30_000]", "bug_rate=0.001")
+    assert thousand > 0.05 > more
+
+
+def edit_2():
+    assert (missed("ops=[1000]").round(1), missed("ops=[1000]", "values=2").round(1)) == (0.1, 0.5)
+
+
+def edit_3():
+    shares = missed("ops=300", "read_fraction=[0.5, 0.7, 0.9, 0.99, 1]")
+    assert shares.argmin() == 2 and shares[-1] == 1
+
+
+def edit_own_store():
+    """Wrap each call of your client, here `store`, in a recorder"""
+    for price, is_right in (12, True), (11, False):
+        with dl.Recorder("history.jsonl", overwrite=True) as recorder:
+            with recorder.operation(0, "write", key="price", value=12):
+                pass
+            with recorder.operation(1, "read", key="price") as op:
+                op.ok(price)
+        verdict = dl.check_linearizable("history.jsonl")
+        assert verdict.valid == is_right and verdict.explain()

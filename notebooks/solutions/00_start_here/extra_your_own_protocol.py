@@ -50,3 +50,25 @@ class DurableIds(MyIds):
 
 
 assert trial.cluster.replace(nodes=[DurableIds] * 3).run(seed=1).valid
+
+
+def edit_echo():
+    """Reply with `echo="hello"`: the checker objects."""
+    import pytest
+
+    assert not edited(('echo=message["echo"]', 'echo="hello"'), cell="class Echo").echo.valid
+    with pytest.raises(
+        dl.NodeError, match=r"(?s)n0 .* at 0\.\d+ s while handling the message echo.* line \d"
+    ):
+        edited(('message["echo"]', 'message["ecko"]'), cell="class Echo")
+
+
+def edit_votes():
+    """Swap the lines with `persist` and `send`."""
+    persist, send = 'self.persist("choice")', 'self.send(self.choice, "vote")'
+    swap = f"{persist}\n        {send}", f"{send}\n        {persist}"
+    assert edited(swap, cell="class DurableVoting").final.broken == "one_leader"
+    counting = ("self.votes = set()", "self.votes = 0"), ("self.votes.add(message.src)", "self.votes += 1")
+    majority = "self.is_majority(self.votes)", "self.votes > len(self.node_ids) / 2"
+    search = "found = dl.search_schedules(three(Voting), timeouts=3, duplicates=1)"
+    assert edited(*counting, majority, cell="class Voting", then=search).found.broken == "one_leader"
