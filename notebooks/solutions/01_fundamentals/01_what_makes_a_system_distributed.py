@@ -61,3 +61,20 @@ def check_keys():
 def numbers():
     says("With a timeout of 30 ms, # % of", charged[0])
     says("With a whole second, # % still do", charged[-1])
+
+
+def edit_1():
+    assert list(edited().mine.mean("duplicated") == 0) == [False, False, False, True, True]
+    assert edited("max_attempts=9").mine.mean("duplicated").all()
+
+
+def edit_2():
+    for share in edited("dedup_durable=False").mine.mean("duplicated")[-2:]:
+        says("about # % pay twice", 100 * share)
+
+
+def edit_3():
+    plot = '"duplicated"', '"timeout_ratio"'
+    mine = edited(plot, 'dedup_ttl="16s"', "max_attempts=[4, 7, 8]", then='mine.plot(y="latency_p99")').mine
+    assert list(mine.mean("timeout_ratio") < 0.001) == [False, False, True]
+    says("the p99 from # to # s", *mine.mean("latency_p99")[[0, -1]])

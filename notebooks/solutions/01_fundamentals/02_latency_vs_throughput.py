@@ -120,3 +120,31 @@ def numbers():
         1000 * dl.sweep(STATION, **quotes, arrival_rate=45).mean("latency_p99"),
         to=5,
     )
+
+
+def edit_wake_up():
+    """let an idle server need 100 ms to wake up"""
+    built = edited(("start = arrival  #", "start = arrival + 0.1  #"), cell="def one_server").built
+    says("from # ms at 10 requests a second to # ms at 40", *1000 * built.mean("latency_mean")[[0, 3]])
+
+
+def edit_1():
+    tail = edited('service="lognormal(mean=10ms, scv=4)"').mine.mean("latency_p99")
+    assert tail[0] > 0.1 > tail[1]
+    says("a p99 of about # ms. In bursts", 1000 * tail[-1])
+
+
+def edit_2():
+    bursts = 'profile="bursts", peak_factor=4, burst_share=0.1, period=2'
+    short = edited(bursts, warns=["unsettled"]).mine.mean("latency_p99")[-1]
+    long = edited(bursts, "period=8", "nodes=[28]", warns=["unsettled"]).mine.mean("latency_p99")
+    assert long > short > 0.5
+
+
+def edit_own_requests():
+    """To size your own service"""
+    with open("requests.csv", "w") as file:
+        file.write("duration\n" + "5\n" * 9 + "55\n")
+    service = 'service=dl.empirical.from_csv("requests.csv", "duration", unit="ms")'
+    mine = edited(service, "nodes=[19, 20]", then='mine.show({"nodes": 19})', warns=["input"]).mine
+    assert abs(mine.sel(nodes=20).mean("utilisation") - 0.9) < 0.01

@@ -60,3 +60,35 @@ def check_without_pauses():
 def numbers():
     says("there are about # a day", daily[0], to=100)
     says("takes # s instead of # s", noticed[-1], noticed[0])
+
+
+def edit_1():
+    intervals = 'heartbeat_interval=["200ms", "400ms", "500ms"]'
+    label = 'ylabel="Mistakes (per hour)"'
+    hourly = 3600 * edited(intervals, ("logy=True", f"logy=True, {label}")).mine.mean("mistake_rate")
+    assert hourly[0] < 0.1 and round(hourly[1]) == 1 and hourly[2] > 2
+    pausing = edited(intervals, "pause_rate=1 / 600").mine
+    says("about # false suspicions an hour", 3600 * pausing.mean("mistake_rate")[0])
+
+
+def edit_2():
+    agreement = "observers=[1, 3]", ('"mistake_rate"', '"suspected_by_all"')
+    one, three = edited(*agreement).mine.mean("suspected_by_all").T
+    assert (three < one / 50).all()
+    one, three = edited(*agreement, "pause_rate=1 / 600").mine.mean("suspected_by_all").T
+    assert three[0] > 0.8 * one[0]
+
+
+def edit_3():
+    fixed = edited().mine
+    phi = edited(('timeout="1.5s"', 'detector="phi"'), then='mine.plot(y="detection_time_mean")').mine
+    assert list(phi.mean("mistake_rate") < fixed.mean("mistake_rate")) == [False, False, False, True, True]
+    assert (phi.mean("detection_time_mean") > fixed.mean("detection_time_mean"))[-2:].all()
+
+
+def edit_own_pauses():
+    """If you have a log of your garbage collector's pauses"""
+    with open("gc.csv", "w") as file:
+        file.write("pause\n20\n5000\n")
+    pauses = 'pause=dl.empirical.from_csv("gc.csv", "pause", unit="ms")'
+    assert 2 < 3600 * edited(pauses, "pause_rate=1 / 600", warns=["input"]).mine.mean("mistake_rate")[0] < 6

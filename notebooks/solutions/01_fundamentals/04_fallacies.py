@@ -85,3 +85,25 @@ def numbers():
     says("takes # s without losses, and about # s if", clean, lossy)
     says("cost the most: # s, against # s", bare[1], bare[2])
     says("brings them down to # ms", 1000 * guarded[1])
+
+
+def edit_1():
+    page = 1000 * edited('payload="50kB"').mine.mean("completion_time")
+    says("from # ms to # ms, and half the distance to # ms", page[3, 0], page[3, 1], page[2, 0])
+
+
+def edit_2():
+    sizes = 'payload=["40kB", "50kB"]', 'rtt="80ms"'
+    new, kept_open = (
+        edited(*sizes, *more).mine.sel(bandwidth="1Gbit/s").mean("completion_time")
+        for more in ([], ["handshake_rtts=0"])
+    )
+    assert list((kept_open / new).round(1)) == [0.5, 0.6]
+
+
+def edit_3():
+    windows = 'rtt="80ms"', "send_window=[20, 100, 200, 700, 1400]"
+    lossy, clean = (edited(*windows, loss).mine.mean("completion_time") for loss in ("loss=0.01", "loss=0"))
+    assert (lossy[:, 1] < 1.1 * lossy[:, -1]).all() and (lossy[:, 0] > 1.2 * lossy[:, -1]).all()
+    slow, fast = clean
+    assert slow[1] == slow[-1] and fast[2] > fast[3] == fast[-1]

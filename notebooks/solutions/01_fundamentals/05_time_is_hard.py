@@ -83,3 +83,28 @@ def numbers():
         "stays at # ms with the distant server, and at # ms", 1000 * skew_at(0.1)[0], 1000 * skew_at(0.001)[0]
     )
     says("Eva really bid at # ms, and Dev at # ms", *1000 * stamps["start"][[BIDDERS["Eva"], BIDDERS["Dev"]]])
+
+
+def edit_rate_correction():
+    """It counts the writes that five nodes lose."""
+    drifting, learning = (edited(f"rate_correction={share}").mine.mean("lost_updates") for share in (0, 0.5))
+    assert (learning < drifting).all()
+
+
+def edit_1():
+    assert list(edited().mine.mean("lost_updates") < 0.01) == [True, True, False, False]
+    says(
+        "nearest server loses # %",
+        100 * edited('write_gap="exponential(5ms)"').mine.mean("lost_updates").min(),
+    )
+
+
+def edit_2():
+    mine = edited("commit_wait=True", then='mine.plot(y="latency_mean")').mine
+    assert not mine.mean("lost_updates").any()
+    says("waits for # to # ms", *1000 * mine.mean("latency_mean")[[0, -1]])
+
+
+def edit_3():
+    lost = 100 * edited("commit_wait=True", "jump_rate=0.001", warns=["guarantee"]).mine.mean("lost_updates")
+    says("jumps lose # to # %", lost.min(), lost.max())

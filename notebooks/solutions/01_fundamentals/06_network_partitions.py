@@ -106,3 +106,31 @@ def numbers():
     says("alongside the new one for # s", votes.sel(side=2).mean("two_leaders"))
     says("the vote alone loses # confirmed writes", votes.sel(side=2).mean("lost"))
     says("Both rules together still lose #:", both.sel(side=2).mean("lost"))
+
+
+def edit_patient_leader():
+    """let the leader wait twice as long as the voters"""
+    twice = "backed[server] >= timeout", "backed[server] >= 2 * timeout"
+    both_rules = edited(twice, cell="rule_2=True, nodes=5").by_hand.sel(side=2, rule_2=True)
+    says("Two servers lead for # s", both_rules.mean("two_leaders"))
+
+
+def edit_1():
+    failovers = edited('delay="exponential(100ms)"', then='mine.plot(y="failovers")').mine.mean("failovers")
+    says("causes # failovers where one", failovers[0])
+
+
+def edit_2():
+    plot = 'mine.plot(y="write_latency_p50")'
+    fast, safe = (edited('delay="20ms"', *ack, then=plot).mine for ack in ([], ['ack="majority"']))
+    assert not safe.mean("lost").any() and not edited('ack="majority"').mine.mean("lost").any()
+    says(
+        "a write takes # ms instead of # ms",
+        *(1000 * one.mean("write_latency_p50")[0] for one in (safe, fast)),
+    )
+
+
+def edit_3():
+    mine = edited("nodes=4", then='mine.plot(y="unavailability")').mine
+    assert not mine.mean("lost").any()
+    says("can write for # to # s", mine.mean("unavailability").min(), mine.mean("unavailability").max())

@@ -70,3 +70,33 @@ def numbers():
     says("so # % of the reads are stale", 100 * stale[1])
     says("still serves # % of the requests", 100 * (1 - failed[2]))
     says("about # of the 1000 medicines", collided.sel(duration=30).mean("conflict_keys"), to=10)
+
+
+def edit_1():
+    mine = edited('home_keys="popular_keys"', "home_fraction=[0, 0.01]").mine
+    says("# writes are lost instead of #, and", *mine.mean("lost")[::-1])
+    says("and # % of the requests fail. (2)", 100 - 100 * mine.mean("success_ratio")[1])
+
+
+def edit_2():
+    homeless = edited('resolution="siblings"', then='mine.plot(y="stale_fraction")').mine.sel(home_fraction=0)
+    assert homeless.mean("lost") == 0 and homeless.mean("success_ratio") == 1
+    says("No: # % of the reads are stale", 100 * homeless.mean("stale_fraction"))
+
+
+def edit_3():
+    two, five = (
+        100 - 100 * edited("home_fraction=1", 'read_from="home"', size).mine.mean("success_ratio")
+        for size in ("nodes=2", "nodes=5")
+    )
+    says("Fewer: # % instead of # %", five, two)
+
+
+def edit_own_log():
+    """For a log of your own system in Jepsen's format"""
+    steps = (0, "write", 11, 11), (0, "write", 12, 12), (1, "read", "nil", 11)
+    with open("history.edn", "w") as file:
+        for client, kind, sent, returned in steps:
+            file.write(f"{{:process {client}, :type :invoke, :f :{kind}, :value {sent}}}\n")
+            file.write(f"{{:process {client}, :type :ok, :f :{kind}, :value {returned}}}\n")
+    assert not dl.check_linearizable(dl.read_history("history.edn")).valid

@@ -53,3 +53,31 @@ def numbers():
     says("a write in Virginia takes # ms", 1000 * near.mean("write_latency_mean")[-1])
     says("grows from # % to # %", *100 * alone.mean("stale_fraction")[[0, -1]])
     says("PostgreSQL took # ms", 1000 * postgresql.real)
+
+
+def edit_1():
+    homes = edited("locality=1").mine.sel(pattern="home_per_key")
+    assert homes.mean("stale_fraction") == 0
+    says("a request then takes # ms", 1000 * homes.mean("latency_mean"))
+
+
+def edit_2():
+    saved = []
+    for share in 0.9, 0.5, 0.1:
+        single, local = edited(f"read_fraction={share}").mine.mean("latency_mean")[:2]
+        saved.append(100 - 100 * local / single)
+    says("it saves # %, # % and # %", *saved)
+
+
+def edit_3():
+    three, five = (
+        edited(size).mine.sel(pattern="quorum").mean("latency_mean") for size in ("regions=3", "regions=5")
+    )
+    says("from # ms to # ms, because", 1000 * three, 1000 * five)
+
+
+def edit_own_regions():
+    """For your own regions, replace `regions` with a `geography`"""
+    rows = 'dict(name="A", users=1, rtt_1="20ms", rtt_2="20ms"), dict(name="B", users=1, rtt_2="20ms")'
+    mine = edited(("regions=3", f'geography=dl.table([{rows}, dict(name="C", users=1)])')).mine
+    assert 0.02 < mine.sel(pattern="quorum").mean("latency_mean") < 0.03

@@ -88,3 +88,35 @@ def numbers():
     says("only # % of the students", endless)
     says("The bounded queue serves # % in time", limited)
     says("do not need it, and # % succeed", 100 * site.sel(queue=2).mean("success_ratio"))
+
+
+def edit_skip_expired():
+    """skip a request that has expired when its turn comes"""
+    turn = "queue.append(start)\n"
+    skip = f"{turn}        if start > now + deadline:\n            continue\n"
+    built = edited((turn, skip), cell="def exam_server").built
+    says("long queues to about # a second", built.mean("goodput")[-1])
+
+
+def best_buffer(*changes):
+    mine = edited(*changes).mine
+    return mine.coords["buffer"][mine.mean("success_ratio").argmax()]
+
+
+def edit_1():
+    assert (best_buffer(), best_buffer('service="exponential(30ms)"')) == (80, 20)
+
+
+def edit_2():
+    assert best_buffer("stages=3") == 50
+
+
+def edit_own_log():
+    """To replay the bursts in a log of your own"""
+    with open("access.log", "w") as file:
+        file.writelines(
+            f'192.0.2.1 - - [01/Jan/2026:12:00:{second:02} +0000] "GET / HTTP/1.1" 200 5\n' * 200
+            for second in range(0, 60, 5)
+        )
+    loss = edited('traffic = dl.arrivals("access.log")', warns=["input"]).mine.mean("loss")
+    assert loss[0] > 0.3 and loss[-1] == 0

@@ -80,3 +80,27 @@ def numbers():
     says("the database gets # calls a second", calls[0, :, 20:].mean(), to=10)
     says("# of these changes are missing", incident("tuesday").lost)
     says("# % of the users who saved a change", 100 * incident("friday").read_your_writes)
+
+
+def successes(rule, then=""):
+    """The percentages at 10, 15, ... 45 requests a second."""
+    return 100 * edited(("waiting < 60", rule), then=then).mine.sel(shed="my rule").mean("success_ratio")
+
+
+def edit_1():
+    busiest = [successes(f"waiting < {limit}")[-1] for limit in (40, 50, 1, 20)]
+    says("# % succeed with it, and # % with 50", *busiest[:2])
+    says("with 1, # % succeed, and with 20, # %", *busiest[2:])
+
+
+def edit_2():
+    first_attempts = successes("attempt == 1")
+    limited = successes("waiting < 40", then='mine.show({"arrival_rate": 30, "shed": "my rule"})')
+    assert list(first_attempts > limited - 1) == [True] * 3 + [False] * 5
+    says("At 45, only # % succeed", first_attempts[-1])
+
+
+def edit_3():
+    for seconds, storms in (0.5, [False, False]), (1, [False, True]), (2, [True, True]):
+        mine = edited(('lasts="5s"', f"lasts={seconds}"), "arrival_rate=[25, 40]").mine
+        assert list(mine.sel(shed="admit all").mean("success_ratio") < 0.8) == storms
