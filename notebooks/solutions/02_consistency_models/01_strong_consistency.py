@@ -92,3 +92,40 @@ def numbers():
     follower, leader = 1000 * reads.sel(delay=0.05).mean("latency_mean")
     says("at a follower: # ms and # ms if", leader, follower)
     says("/ (1 + d), here # %.", 100 * 0.2 / 1.1)
+
+
+def edit_1():
+    cut = 'faults=dl.faults(dl.fault("isolate", node="leader", every="6s", lasts="4s"))'
+    anywhere, at_leader, cut_off = (
+        edited(*changes).mine.mean("stale_reads")
+        for changes in ([], ['endpoint="leader"'], ['endpoint="leader"', "stop_on_violation=False", cut])
+    )
+    says("from about # a run to fewer than one, and rise to about #", anywhere[2], cut_off[2], to=5)
+    assert at_leader[2] < 1 and not (anywhere + at_leader + cut_off)[:2].any()
+
+
+def edit_2():
+    sizes = 'nodes=[3, 5, 9], clients=1, endpoint="leader"'
+    for seconds in edited(sizes).mine.sel(read_mode="read_index").mean("read_latency_mean"):
+        says("all sizes take # ms", 1000 * seconds)
+    varying = edited(sizes, 'delay="exponential(50ms)"').mine.sel(read_mode="read_index")
+    says("servers take #, # and # ms", *1000 * varying.mean("read_latency_mean"))
+
+
+def edit_3():
+    confirmed, leased, _ = edited('endpoint=["leader", "follower"]', "clients=1").mine.mean(
+        "read_latency_mean"
+    )
+    says("# ms become # ms at the leader", 1000 * confirmed[0], 1000 * leased[0])
+    says("# ms become # ms at a follower", 1000 * confirmed[1], 1000 * leased[1])
+
+
+def edit_own_store():
+    """To test a store of your own"""
+    with dl.Recorder("history.jsonl") as recorder:
+        for balance in 100, 20:
+            with recorder.operation(0, "write", key="balance", value=balance):
+                pass
+        with recorder.operation(1, "read", key="balance") as op:
+            op.ok(100)
+    assert not dl.check_linearizable("history.jsonl", spec="register").valid

@@ -75,3 +75,43 @@ def numbers():
     says("the comments are saved within # ms, yet it takes # s until", 1000 * saved, visible)
     says("Without repair, # keys still", repairs.mean("divergent_keys")[0])
     says("needs # ms for a typical write, and the strong one # ms", *1000 * trade.mean("write_latency_p50"))
+
+
+def edit_1():
+    mine = edited("w=1", "n=[2, 3, 5, 9]").mine
+    for seconds in mine.mean("visible_after_p999"):
+        says("it stays at # s", seconds)
+    assert (np.diff(mine.mean("write_latency_p99")) < 0).all()
+
+
+def edit_2():
+    stalls = 'read_delay="mixture(0.94: lognormal(median=4ms, sigma=0.3), 0.06: exponential(350ms))"'
+    reads = "times = {", 'times = {"99 % are read": "read_latency_p99", '
+    saving = edited("r=[1, 2, 3]").mine
+    reading = edited(reads, "w=2", "r=[1, 2, 3]", stalls).mine
+    two, one = saving.sel(w=2, r=2), saving.sel(w=1, r=3)
+    assert two.mean("visible_after_p999") == one.mean("visible_after_p999") == 0
+    says("save in # ms, and", 1000 * two.mean("write_latency_p99"))
+    says("r=3 in # ms", 1000 * one.mean("write_latency_p99"))
+    says("grows from # s to # s and # s", *reading.mean("read_latency_p99"))
+
+
+def edit_3():
+    stalls = 'write_delay="mixture(0.94: lognormal(median=4ms, sigma=0.3), 0.06: exponential(350ms))",'
+    others = 'ack_delay="2ms", read_delay="2ms", response_delay="2ms",'
+    mine = edited(
+        (stalls, ""), (others, 'latencies=["linkedin_ssd", "linkedin_disk", "yammer"],'), "w=1"
+    ).mine
+    says("Yammer save in # and # ms", *1000 * mine.mean("write_latency_p99")[1:])
+    says("stale for about # ms", 1000 * mine.mean("visible_after_p999")[1], to=10)
+    says("ms and # s.", mine.mean("visible_after_p999")[2])
+
+
+def edit_own_replicas():
+    """If you have the latencies of your own replicas"""
+    with open("replicas.csv", "w") as file:
+        file.write("write_ms\n" + "4\n" * 95 + "200\n" * 5)
+    stalls = 'write_delay="mixture(0.94: lognormal(median=4ms, sigma=0.3), 0.06: exponential(350ms))"'
+    measured = 'write_round_trip=dl.empirical.from_csv("replicas.csv", "write_ms", unit="ms")'
+    mine = edited((stalls, measured), ('ack_delay="2ms",', ""), warns=["input"]).mine
+    assert np.allclose(mine.mean("write_latency_p99"), [0.004, 0.004, 0.2], rtol=0.05)

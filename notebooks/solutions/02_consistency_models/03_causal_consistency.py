@@ -88,3 +88,37 @@ def numbers():
     says("the list adds only # ms", listed - arrival)
     says("The vector adds # ms in", numbered - arrival)
     says("They take # ms if they are shown on arrival, and # ms with", queued, queued_numbers)
+
+
+def edit_1():
+    whole, lossy = (
+        1000 * edited(loss).mine.sel(arrival_rate=100).mean("visibility_mean")
+        for loss in ("loss=0", "loss=0.01")
+    )
+    says("list goes from # ms to # ms", whole[0], lossy[0])
+    says("the vector from # ms to # ms", whole[1], lossy[1])
+
+
+def edit_2():
+    plot = '"visibility_mean"', '"dependency_bytes"'
+    as_list, as_vector = edited(plot, "arrival_rate=100", "reads=[2, 10, 30, 60]").mine.mean(
+        "dependency_bytes"
+    )
+    assert as_list[1] < as_vector[1] and as_list[3] > as_vector[3]
+    for size in as_list[2], as_vector[2]:
+        says("both take # bytes", size)
+
+
+def edit_3():
+    plot = '"visibility_mean"', '"success_ratio"'
+    cut = 'faults=dl.faults(dl.fault("isolate", node=2, at="3s", lasts="5s"))'
+    assert (edited(plot, cut).mine.mean("success_ratio") == 1).all()
+    moving = edited(plot, cut, 'next_writer="traveller"').mine.mean("success_ratio")
+    says("about # % of the operations fail", 100 - 100 * moving.mean())
+
+
+def edit_4():
+    plot = '"visibility_mean"', '"orphans"'
+    apart = edited(plot, 'page="passing"', 'read_gap="20ms"').mine.sel(arrival_rate=100)
+    says("# % with the list and # % with the vector", *100 * apart.mean("orphans"))
+    assert not edited(plot, 'page="passing"', 'mode="transactions"').mine.mean("orphans").any()

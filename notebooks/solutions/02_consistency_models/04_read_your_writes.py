@@ -102,3 +102,30 @@ def numbers():
     says("leader that waits for nothing, # % still", 100 * real[0].real)
     says("reads go to the other: # % of", 100 * real[2].real)
     says("the old tokens, # % of the pages", 100 * dropped.mean("read_your_writes"))
+
+
+def edit_1():
+    mine = edited().mine
+    assert list(mine.mean("read_your_writes") < 0.001) == [False, False, True, True, True]
+    says("leaves # % of the reads for", 100 - 100 * mine.sel(pin_time=0.5).mean("leader_reads"))
+
+
+def token_instead(*changes, then):
+    pinning = 'read_routing="pinned",\n    pin_time=[0.1, 0.2, 0.5, 1, 2],'
+    return edited((pinning, ""), *changes, then=then).mine
+
+
+def edit_2():
+    pinned = edited("write_rate=28").mine.sel(pin_time=0.5)
+    says("No: # % of the pages are old", 100 * pinned.mean("read_your_writes"))
+    token = token_instead("write_rate=28", 'read_routing="token"', then='mine.mean("read_latency_p99")')
+    assert token.mean("read_your_writes") == 0
+    says("a hundred waits for # s.", token.mean("read_latency_p99"))
+
+
+def edit_3():
+    stall = 'faults=dl.faults(dl.fault("pause", node=2, at="20s", lasts="5s"))'
+    says("shows # % old pages", 100 * edited(stall).mine.sel(pin_time=0.5).mean("read_your_writes"))
+    token = token_instead(stall, 'read_routing="token"', then='mine.mean("success_ratio")')
+    assert token.mean("read_your_writes") == 0
+    says("but # % of the operations time out", 100 - 100 * token.mean("success_ratio"))

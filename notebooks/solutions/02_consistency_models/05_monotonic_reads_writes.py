@@ -59,3 +59,41 @@ def numbers():
     says("replication lag of # s they", anywhere.mean("lag_mean")[0])
     says("waits for about # s", routed.sel(read_routing="token").mean("read_latency_p99"))
     says("which # % of the reads", 100 * sites.sel(delivery="in session order").mean("writes_follow_reads"))
+
+
+def edit_1():
+    back = 100 * edited("write_rate=1", "nodes=[2, 3, 6, 11]").mine.mean("monotonic_reads")
+    says("from # % with one follower to # % with ten", back[0], back[-1])
+
+
+def edit_2():
+    same_lag, followers = 'delay="1s"', 'read_routing="follower"'
+    says("a second, # % still go back", edited(same_lag).mine.sel(write_rate=1).mean("monotonic_reads") * 100)
+    assert not edited(same_lag, followers).mine.mean("monotonic_reads").any()
+    uneven = edited(same_lag, followers, "slow_follower=2").mine.sel(write_rate=1)
+    says("then it is # %", 100 * uneven.mean("monotonic_reads"))
+
+
+def edit_3():
+    free = edited().mine.sel(write_rate=1)
+    bounded = edited("write_rate=1", 'read_routing="bounded"', "max_staleness=[1.5, 2]").mine
+    back = 100 * bounded.mean("monotonic_reads")
+    assert back[0] < 50 * free.mean("monotonic_reads") < back[1]
+    says("# % go back instead of # %", back[1], 100 * free.mean("monotonic_reads"))
+    says(
+        "answers # % of the reads instead of # %",
+        100 * bounded.mean("leader_reads")[1],
+        100 * free.mean("leader_reads"),
+    )
+
+
+def edit_own_system():
+    """To check a system of your own"""
+    with dl.Recorder("requests.jsonl") as recorder:
+        for price in 11, 12:
+            with recorder.operation(0, "write", key="price", value=price):
+                pass
+        for price in 12, 11:
+            with recorder.operation(1, "read", key="price") as op:
+                op.ok(price)
+    assert "monotonic" in dl.check_session("requests.jsonl").explain().lower()

@@ -105,3 +105,60 @@ def numbers():
     says("takes a second round trip, # ms in", wait[3])
     says("With a strict quorum, # % of", 100 * failed[0])
     says("none do, but # % of the reads", 100 * stale[1])
+
+
+def edit_write_back():
+    """Which added line in `on_read` makes"""
+    reply = 'self.reply(message, "read_ok", value=value)'
+    store = 'await self.gather(self.node_ids, "store", key=key, copy=[timestamp, value], need=self.params.w)'
+    valid = edited((reply, f"{store}\n        {reply}"), cell="class Replica").by_hand.mean("is_valid")
+    assert valid[0] < 1 and valid[1] == valid[2] == 1
+
+
+def linearizable_pairs(*changes, warns=()):
+    mine = edited(*changes, warns=warns).mine
+    return {(r, w) for r in (1, 2, 3) for w in (1, 2, 3) if mine.sel(r=r, w=w).mean("is_linearizable") == 1}
+
+
+def overlapping_pairs():
+    return {(r, w) for r in (1, 2, 3) for w in (1, 2, 3) if r + w > 3}
+
+
+def edit_1():
+    assert linearizable_pairs('read_repair="blocking"') == overlapping_pairs() - {(1, 3)}
+    assert linearizable_pairs('read_repair="blocking"', "write_back=True") == overlapping_pairs()
+
+
+def edit_2():
+    steady = "p99=100ms", "p99=5ms"
+    assert (2, 2) in linearizable_pairs(steady)
+    busy = edited(steady, "client_pace=5000", "r=[2, 3]", "w=[2, 3]").mine
+    assert round(10 * busy.sel(r=2, w=2).mean("is_linearizable")) == 3
+
+
+def edit_3():
+    assert not linearizable_pairs('write_back=True, skew="50ms"', warns=["guarantee"])
+    assert linearizable_pairs('write_back=True, timestamps="quorum"') == overlapping_pairs()
+
+
+def edit_4():
+    with open("delays.csv", "w") as file:
+        file.write("ms\n" + "1\n" * 9 + "5\n")
+    delays = 'delay=dl.empirical.from_csv("delays.csv", "ms", unit="ms")'
+    plain, written_back = (
+        edited(delays, *more, then='mine.plot(y="read_latency_mean")', warns=["input"])
+        .mine.sel(r=2, w=2)
+        .mean("read_latency_mean")
+        for more in ([], ["write_back=True"])
+    )
+    assert 1.5 * plain < written_back < 2.1 * plain
+
+
+def edit_own_store():
+    """To test a real store"""
+    with dl.Recorder("history.jsonl") as recorder:
+        with recorder.operation(0, "write", key="seat", value="taken"):
+            pass
+        with recorder.operation(1, "read", key="seat") as op:
+            op.ok("taken")
+    assert dl.check_linearizable(dl.read_history("history.jsonl")).valid

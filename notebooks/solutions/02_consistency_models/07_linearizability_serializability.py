@@ -96,3 +96,38 @@ def check_orders_under_snapshot_isolation():
 def numbers():
     says("as the error grows: # % of them", 100 * plain[3])
     says("write skew happens in # of the # orders", doctors[1], orders.mean("interleavings")[0, 1])
+
+
+def edit_1():
+    mine = edited('skew="50ms"').mine
+    assert list(mine.mean("stale_fraction") > 0) == [True, True, False, False, False, False]
+    for share in mine.mean("abort_fraction")[[2, -1]]:
+        says("here: # % in both cases", 100 * share)
+
+
+def edit_2():
+    stale = edited("keys=400").mine.array["stale_fraction"][0]
+    says("Hardly: # reads in 10,000", 10_000 * stale.mean())
+    assert (stale == 0).sum() == 4
+
+
+def edit_3():
+    mine = edited("reps=40", then='mine.plot(y="strict_serializable")').mine.sel(uncertainty=0.2)
+    assert mine.mean("stale_fraction") == 0
+    says("but # of 40 runs are not strict", 40 - 40 * mine.mean("strict_serializable"))
+
+
+def edit_own_history():
+    """Add one of your own."""
+    own = "histories = {", 'histories = {"serial": "w1(x=1) c1 r2(x=1) c2",'
+    assert list(edited(own, cell="histories = {").verdicts["serial"].values()) == [["allowed"]] * 4
+
+
+def edit_own_database():
+    """To test your own database"""
+    with dl.Recorder("history.jsonl") as recorder:
+        for client, steps in enumerate([[["r", "a", None], ["w", "b", 7]], [["r", "b", None]]]):
+            with recorder.operation(client, "txn", value=steps) as op:
+                op.ok(steps)  # the second transaction misses the first
+    kept = dl.check_isolation(dl.read_history("history.jsonl")).levels
+    assert kept["serializable"] and not kept["strict_serializable"]

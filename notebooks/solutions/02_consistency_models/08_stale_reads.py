@@ -74,3 +74,22 @@ def numbers():
     says("in a hundred is over # ms old.", 1000 * free.mean("staleness_p99")[-1])
     says("With 1,000 probes, # % of", 100 * unnoticed)
     says("That one shard makes # in 10,000", 10_000 * shards.mean("metric_mean"))
+
+
+def edit_1():
+    night = edited('delay="70ms"').mine.sel(write_rate="night").mean("leader_reads")
+    assert night[0] < 0.36 and night[1] > 0.5
+    assert (edited('delay="100ms"').mine.mean("leader_reads") == 1).all()
+
+
+def edit_2():
+    shares = [
+        100 * edited(*change).mine.sel(write_rate="sale", heartbeat_interval=1).mean("leader_reads")
+        for change in ([], ['max_staleness="200ms"'], ["apply_workers=2"])
+    ]
+    says("from # % to # %, and a second thread to # %", *shares)
+
+
+def edit_3():
+    day = edited('profile="bursts"', "peak_factor=3").mine.sel(write_rate="day", heartbeat_interval=1)
+    says("the leader answers # %, because bursts", 100 * day.mean("leader_reads"))

@@ -91,3 +91,26 @@ def numbers():
     says("these timeouts discards the same # orders: all", guess.measured)
     says("the timeout of 10 s, # are in conflict", usual.mean("conflicting"))
     says("the lease are still lost: # orders at", leased.sel(failover_timeout=10).mean("lost"))
+
+
+def edit_1():
+    lengths = "[3, 6, 12, 20, 30]", "[8, 8.5, 9, 10.5, 11]"
+    undefended, with_lease = edited(lengths).mine.mean("lost").T
+    assert list(with_lease > undefended) == [False, False, True, True, False] and undefended[2] == 0
+    says("the lease loses # orders", with_lease[2])
+
+
+def edit_2():
+    for more in [], ['ack="majority"']:
+        mine = edited(("node=0", "node=1"), 'failover="alone"', *more).mine
+        says("Neither does: # orders", mine.sel(outage=30, fencing="lease").mean("lost"), to=10)
+
+
+def edit_3():
+    assert not edited("nodes=2").mine.sel(fencing="no defence").mean("lost").any()
+    crash = ('"isolate"', '"crash"'), ('y="lost"', 'y="success_ratio"'), "nodes=2"
+    alone, witnessed = (
+        100 * edited(*crash, *more).mine.sel(outage=30, fencing="no defence").mean("success_ratio")
+        for more in ([], ["witnesses=1"])
+    )
+    says("only # % of the orders succeed. With a witness, # % do", alone, witnessed)

@@ -76,3 +76,26 @@ def numbers():
     says("A night now costs # %, so", 100 * moved.budget_spent)
     says("so thirty nights fit, with # % left", 100 - 3000 * moved.budget_spent)
     says("it fires after # minutes", tenth / 60)
+
+
+def total_stall(*changes):
+    """The percentage of the budget that is gone when the alert reports that all reads are bad."""
+    return 100 * edited(*changes).mine.mean("budget_at_page")[-1]
+
+
+def edit_1():
+    says(
+        "spends # % of the budget before the alert, instead of # %",
+        total_stall('for_duration="10min"'),
+        total_stall(),
+    )
+
+
+def edit_2():
+    says("the first minute costs # %", total_stall("slo=0.9999"))
+    assert total_stall("slo=0.99999") > 200
+
+
+def edit_3():
+    smaller = ("[0.01,", "[0.003, 0.007, 0.008, 0.01,"), ('"budget_at_page"', '"alerted"')
+    assert list(edited(*smaller).mine.mean("alerted")[:4]) == [0, 0, 1, 1]
