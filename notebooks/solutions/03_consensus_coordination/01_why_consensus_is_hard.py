@@ -86,3 +86,21 @@ def claim_start():
         "consensus.binary", processes=5, ones=range(6), adversary="bivalent", rounds_max=20, reps=20, seed=1
     )
     assert list(starts.mean("decided")) == [1, 1, 1, 0, 0, 1]
+
+
+def edit_1():
+    rounds = edited("ones=None", "crashed=[0, 1, 2]").mine.sel(adversary="saboteur").mean("rounds_mean")
+    says("the saboteur: #, # and # rounds", *rounds)
+
+
+def edit_2():
+    nine = edited("ones=None", "nodes=[3, 5, 7, 9]").mine.sel(nodes=9)
+    says("take # rounds in random order", nine.sel(adversary="random order").mean("rounds_mean"))
+    says("about # against the saboteur", nine.sel(adversary="saboteur").mean("rounds_mean"), to=10)
+
+
+def edit_3():
+    mine = edited('bug="decides_on_minority"', then='mine.plot(y="violations")').mine
+    broken = 100 * mine.sel(adversary="random order").mean("violations")[1:-1]
+    says("agreement in # to # % of the runs", broken.min(), broken.max())
+    assert not mine.sel(adversary="saboteur").mean("violations").any()

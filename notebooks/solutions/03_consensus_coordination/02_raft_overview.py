@@ -78,3 +78,41 @@ def check_own_elections():
 def numbers():
     says("for almost the whole cut: # s of", cuts.mean("two_leaders")[-1])
     says("impossible for only # s", cuts.mean("unavailability")[-1])
+
+
+def edit_check_quorum():
+    """a leader with `peers` moves its `deadline` to `now + 0.3`"""
+    heartbeats = "# it sends heartbeats\n"
+    timer = """
+                if peers:
+                    deadline[server] = now + 0.3
+                elif now >= deadline[server]:
+                    leaders.discard(server)
+"""
+    built = edited((heartbeats, timer), cell="def elections", warns=["flat_axis"]).built
+    for seconds in built.mean("two_leaders"):
+        says("lead for about # ms, however long", 1000 * seconds, to=10)
+
+
+def edit_1():
+    before, after = (
+        100 * edited("crash_rate=[0.1, 0.2]", *restart).mine.sel(crash_rate=0.2).mean("leaderless")[[0, 2]]
+        for restart in ([], ['restart="20ms"'])
+    )
+    says("for # % of the time and five for # %, against # % and # %", *after, *before)
+
+
+def edit_2():
+    stale = [
+        edited('read_mode="local"', *endpoint, then='mine.plot(y="stale_reads")')
+        .mine.sel(nodes=5, crash_rate=0.2)
+        .mean("stale_reads")
+        for endpoint in ([], ['endpoint="any"'])
+    ]
+    says("has # stale reads if clients ask the leader, and # if", *stale)
+
+
+def edit_3():
+    mine = edited('crash_disk="lost"', then='mine.plot(y="violations")', warns=["guarantee"]).mine
+    for count in mine.sel(nodes=5).mean("violations")[-2:]:
+        says("five servers have # violations", count)

@@ -89,3 +89,27 @@ def numbers():
     says("a failover takes # ms with a spread of 5 ms, # ms with 50 ms, and # ms", *usual[[0, 3, -1]], to=10)
     says("drawn as diamonds, are # to # timeouts", ratios.min(), ratios.max())
     says("timeout of 60 ms gives # leaders in", basic[0], to=10)
+
+
+def failover_ms(*changes):
+    """For the spreads of 20, 50, 100, 200 and 400 ms."""
+    return 1000 * edited(*changes).mine.mean("downtime_mean")
+
+
+def edit_1():
+    three, nine = failover_ms("nodes=3"), failover_ms("nodes=9")
+    assert three.argmin() == 2 and nine.argmin() == 1
+    says("faster: # ms at a spread", nine.min())
+    says("take # ms at their best", three.min())
+
+
+def edit_2():
+    slow = failover_ms('fsync="10ms"')
+    assert failover_ms().argmin() == 1 and slow.argmin() in {2, 3}
+    says("at 20 ms a failover takes # ms", slow[0], to=10)
+
+
+def edit_3():
+    extra = failover_ms("pre_vote=True") - failover_ms()
+    assert (extra > 0).all()
+    says("rises by up to # ms", extra.max())

@@ -89,3 +89,29 @@ def numbers():
     says("In three centres, they are down for # minutes", by_centres[3])
     says("That has a probability of # %.", 100 * liars.mean("unsafe_probability")[0])
     says("the probability falls to # %.", 100 * liars.mean("unsafe_probability")[1])
+
+
+def edit_1():
+    assert not edited().mine.mean("zone_resilience").any()
+    latencies = []
+    for zone in 1, 2:
+        second_vote = f"zone={zone}, votes=1", f"zone={zone}, votes=2"
+        assert edited(second_vote).mine.mean("zone_resilience").all()
+        latencies.append(1000 * edited(second_vote, "nodes_down=1").mine.mean("write_latency_p50")[0])
+    says("writes then take # ms or # ms", *latencies)
+
+
+def edit_2():
+    rows = '[dict(zone=zone, votes=1, reply_time="2ms") for zone in range({})]'
+    one, three = (
+        edited("servers=" + rows.format(count), "node_availability=[0.4, 0.5, 0.6]").mine.mean("availability")
+        for count in (1, 3)
+    )
+    says("available for # % of the time", 100 * three[0])
+    assert three[0] < one[0] and abs(three[1] - one[1]) < 0.001 and three[2] > one[2]
+
+
+def edit_3():
+    systems = 'nodes=9, system=["majority", "grid", "hierarchical"]'
+    mine = edited(("nodes=len(servers), members=dl.table(servers)", systems)).mine.sel(node_availability=0.99)
+    assert list(mine.mean("write_quorum_size")) == [5, 5, 4] and list(mine.mean("resilience")) == [4, 2, 3]

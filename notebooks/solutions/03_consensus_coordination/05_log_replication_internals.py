@@ -71,3 +71,24 @@ def check_only_uncommitted_entries_are_overwritten():
 def numbers():
     by_entry, by_term = longest.mean("back_offs") + 1
     says("then takes # round trips instead of #, if they", by_term, by_entry)
+
+
+def throughputs(*changes):
+    return edited(*changes).mine.mean("throughput")
+
+
+def edit_1():
+    few, many = throughputs(), throughputs("clients=200")
+    says("gives # writes a second", few[0, 0])
+    says("raise it from # to #, but", few.max(), many.max(), to=10)
+    assert many[0, 0] < few[0, 0] / 2
+
+
+def edit_2():
+    says("Nothing beyond # writes a second", throughputs('storage="sync"').max(), to=10)
+
+
+def edit_3():
+    slow = 'faults=dl.faults(dl.fault("slow_link", node="follower", at=0.5, amount=5))'
+    assert abs(throughputs(slow) / throughputs() - 1).max() < 0.02
+    says("best throughput to #.", throughputs(slow.replace('node="follower"', 'node="leader"')).max(), to=10)

@@ -97,3 +97,29 @@ def check_one_value_is_chosen():
 
 def numbers():
     says("it changes in # % of", 100 * first[-1])
+
+
+def edit_1():
+    for proposers, best in (2, {0.01, 0.03}), (10, {0.03}), (5, {0.03}):
+        mine = edited(f"proposers={proposers}", then='mine.plot(y="rounds")').mine
+        assert mine.coords["backoff"][mine.mean("latency_mean").argmin()] in best
+    says("with nearly # ballots", mine.mean("rounds")[0], to=10)
+
+
+def edit_2():
+    quorums = 'backoff="30ms", phase1_quorum=[2, 3, 4], phase2_quorum=[2, 3, 4]'
+    mine = edited(quorums, then='mine.plot(y="violations")', warns=["setting"]).mine
+    pairs = {(p, q): mine.sel(phase1_quorum=p, phase2_quorum=q) for p in (2, 3, 4) for q in (2, 3, 4)}
+    safe = [pair for pair, runs in pairs.items() if not runs.mean("violations")]
+    assert safe == [pair for pair in pairs if sum(pair) >= 6]
+    assert sorted(safe, key=lambda pair: pairs[pair].mean("latency_mean"))[:2] == [(3, 3), (2, 4)]
+
+
+def edit_3():
+    crashes = 'backoff="30ms", crash_rate=5, restart="20ms", crash_disk=["kept", "lost"], reps=1000'
+    five, seven = (
+        edited(crashes, size, then='mine.plot(y="violations")', warns=["guarantee"]).mine.mean("violations")
+        for size in ("acceptors=5", "acceptors=7")
+    )
+    assert five[0] == seven[0] == 0
+    says("break # % of the runs with five acceptors, and # %", 100 * five[1], 100 * seven[1])

@@ -107,3 +107,34 @@ def numbers():
     says("would have to last about # minutes. After", year / 60)
     redis = dl.measurements("redis", "lock", "corrupted", px=400, fencing=False)[0]
     says("of 0.25 s on average, # % of", 100 * redis.real)
+
+
+def edit_1():
+    usual = edited().mine
+    wait = usual.mean("wait_mean")
+    assert wait[2] < 1.2 * wait[0] and wait[-1] > 3 * wait[0]
+    risk = edited('pause="exponential(308ms)"').mine.mean("overrun_risk")
+    assert (risk[1:] < 1e-6 * usual.mean("overrun_risk")[1:]).all()
+
+
+def edit_2():
+    network = 'pause=None, resource_delay="lognormal(median=20ms, sigma=2)"'
+    for share in edited(network, then='mine.plot(y="corrupted")').mine.mean("corrupted"):
+        says("About # % of the writes erase", 100 * share)
+
+
+def edit_3():
+    abandoned = 100 * edited("renew=None", then='mine.plot(y="given_up")', warns=["event"]).mine.mean(
+        "given_up"
+    )
+    says("# % is abandoned at 5 s, # % at 10 s, # % at 20 s", *abandoned[:3])
+    assert abandoned[3] == 0
+
+
+def edit_own_pauses():
+    """To try the pauses from your own garbage collector's log"""
+    with open("gc.csv", "w") as file:
+        file.write("pause_ms\n" + "20\n" * 98 + "900\n12000\n")
+    pauses = 'pause=dl.empirical.from_csv("gc.csv", "pause_ms", unit="ms")'
+    risk = edited(pauses, warns=["input"]).mine.mean("overrun_risk")
+    assert 0.005 < risk[0] < 0.015 and not risk[2:].any()

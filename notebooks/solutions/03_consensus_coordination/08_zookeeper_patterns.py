@@ -95,3 +95,28 @@ def numbers():
     says("events, and the queue causes #.", queue.mean("notifications")[-1])
     says("the deployment lasts about # s with", queue.mean("acquire_latency_max", per_run=True)[-1])
     says("# % of the reads miss", 100 * local.mean("stale_fraction"))
+
+
+def edit_1():
+    crowd = edited(('"acquire_latency_max"', '"acquire_latency_p50"')).mine.sel(clients=20)
+    says("its median is # ms, against # ms", *1000 * crowd.mean("acquire_latency_p50"), to=5)
+    says("wait for up to # s.", crowd.sel(recipe="simple lock").mean("acquire_latency_max"))
+
+
+def edit_2():
+    herd, fair = edited("clients=10", "rounds=[1, 5, 20, 100]").mine.mean("acquire_latency_max")
+    says("stays at # s", fair.max())
+    says("grows to # s at 100 rounds", herd[-1])
+
+
+def edit_3():
+    mine = edited(
+        ("rounds=20,", ""),
+        ('"acquire_latency_max"', '"two_holders"'),
+        'recipe="leader", clients=3, hold="1000s", duration="300s", '
+        'client_pause_rate=0.05, client_pause="exponential(3s)"',
+        "session_timeout=[1, 2, 4, 10, 20]",
+        warns=["setting"],
+    ).mine
+    overlap = mine.mean("two_holders")
+    assert overlap[0] == overlap[1] == overlap[2] > overlap[3] >= overlap[4]

@@ -99,3 +99,26 @@ def numbers():
     says("on average # s if", guess.measured)
     says("A real etcd took # s to", dl.measurements("etcd", "lease", "handoff", ttl=15)[0].real)
     says("of 3 s stayed for # s.", dl.measurements("etcd", "orphan", ttl=3)[0].real)
+
+
+def suitable_ttls(*changes):
+    longest = '"handoff_mean"}', '"handoff_mean", "longest takeover": "handoff_max"}'
+    mine = edited(longest, *changes).mine
+    ttls, is_alone = mine.coords["session_timeout"], mine.mean("two_holders") == 0
+    return list(ttls[is_alone]), list(ttls[is_alone & (mine.mean("handoff_max") <= 6)])
+
+
+def edit_1():
+    assert suitable_ttls() == ([15], [])
+    assert suitable_ttls('client_pause="exponential(0.5s)"')[1] == [3, 5]
+
+
+def edit_2():
+    mine = edited('election_timeout="5s"', warns=["setting"]).mine
+    says("a takeover takes about # s", mine.mean("handoff_mean")[0])
+
+
+def edit_3():
+    crashing = 'faults=dl.faults(dl.fault("crash", node="leader", every="10s", lasts="2s"))'
+    mine = edited(crashing, then='mine.plot(y="handoff_max")').mine
+    says("up to # s here", mine.sel(session_timeout=15).mean("handoff_max"))

@@ -92,3 +92,33 @@ def numbers():
     says("Without tokens, # % of the real", 100 * redis[0].real)
     says("finds a lost update in # steps.", len(asked.schedule))
     says("it finds none in all # states.", fenced.states)
+
+
+def edit_1():
+    often, rarely = edited(then='mine.plot(y="rejected")').mine, edited(('"5s"', '"50s"')).mine
+    assert often.mean("rejected")[0] > 10 * often.mean("rejected")[-2]
+    for mine, best in (often, {0.4, 0.8}), (rarely, {0.8, 1.6}):
+        assert set(mine.coords["lease"][mine.mean("throughput").argsort()[-2:]]) == best
+
+
+def edit_2():
+    redlock, plot = 'faults=None, algorithm="redlock"', 'mine.plot(y="corrupted")'
+    assert not edited(redlock, then=plot, warns=["setting"]).mine.mean("corrupted").any()
+    erased = edited(redlock, "loss=0.05", then=plot, warns=["setting"]).mine.mean("corrupted")
+    says("up to # % of the writes erase", 100 * erased.max())
+
+
+def edit_3():
+    crash = 'faults=dl.faults(dl.fault("crash", node=0, at="100s", lasts="1s"))'
+    over_time = "lease=0.8", ("plot(", 'plot(x="time", ')
+    broken = edited(crash, 'recovery="empty"', *over_time, warns=["setting"]).mine.mean("throughput")
+    healthy = edited("faults=None", "lease=0.8").mine.mean("throughput")
+    says("About # s, although", 200 * (1 - broken / healthy), to=5)
+
+
+def edit_4():
+    with open("gc.csv", "w") as file:
+        file.write("pause_ms\n" + "20\n" * 90 + "600\n" * 10)
+    pauses = 'pause=dl.empirical.from_csv("gc.csv", "pause_ms", unit="ms")'
+    rejected = edited(pauses, then='mine.plot(y="rejected")', warns=["input"]).mine.mean("rejected")
+    assert list(rejected < 0.01) == [False, False, False, True, True, True]

@@ -92,3 +92,19 @@ def check_threshold():
     longest timeout, less the tick that may have passed before the cut.
     """
     check("the threshold", 1.8 * lab.timeout, lab._tipping_point, tolerance=0.1)
+
+
+def edit_cuts():
+    """Then extend this sweep."""
+    lengths = "[0.2, 4 * lab.timeout]", "[1.5 * lab.timeout, 2.2 * lab.timeout]"
+    short, long = edited(lengths, cell="cuts = dl.axis").search.mean("leaderless")
+    assert short < 0.2 < long
+
+
+def edit_troubles():
+    """Add the other kinds of trouble yourself"""
+    crashes = 'dl.fault("crash", node="leader", rate=0.1, lasts=10 * lab.timeout)'
+    disks = 'dl.fault("disk_slow", node="leader", rate=0.1, lasts=10, amount=50)'
+    more = '"no fault": None', f'"no fault": None, "crashes": {crashes}, "slow disks": {disks}'
+    mine = edited(more, ("design({})", 'design({"retry_timeout": "200ms"})'), cell="troubles = {").mine
+    assert list(mine.mean("leaderless") > 0) == [False, True, False, True]
