@@ -127,3 +127,32 @@ def check_guarantees():
 
 def numbers():
     says("whose log lacks the # bookings that", tests["one leader, async"].mean("lost")[-1])
+
+
+def edit_1():
+    patient = edited(then='mine.plot(x="failover_timeout", y="success_ratio")').mine.sel(
+        ack="async", failover_timeout=25
+    )
+    assert patient.mean("lost") == 0 and abs(patient.mean("success_ratio") - 2 / 3) < 0.02
+    lost = edited((', lasts="20s"', "")).mine.sel(ack="async").mean("lost")
+    assert lost.argmax() == len(lost) - 1
+    says("loses the most, about #.", lost[-1], to=10)
+
+
+def edit_2():
+    asynchronous, majority = edited('fencing="off"').mine.mean("lost")
+    assert not majority.any()
+    for lost in asynchronous[:5]:
+        says("every failover loses about #,", lost, to=10)
+
+
+def lost_in_story(change):
+    lost = edited(change, ("[2, 5, 8, 12, 20, 30]", "[30]"), cell="def cut_off").tests
+    return {name: runs.mean("lost")[0] for name, runs in lost.items()}
+
+
+def edit_3():
+    for rooms, loser in (4000, "multi-leader"), (6000, "one leader, async"):
+        lost = lost_in_story(f"keys={rooms}")
+        assert max(lost, key=lost.get) == loser
+    says("it loses about #.", lost_in_story("zipf=1")["multi-leader"], to=100)

@@ -88,3 +88,23 @@ def check_synchronous_loses_nothing():
 def numbers():
     says("After 20 s it loses # orders, as", guess.measured)
     says("its customers wait up to # s. After", lost["synchronous"].mean("write_latency_max")[-1])
+
+
+def edit_1():
+    longest = edited(then='mine.plot(y="write_latency_p99")').mine.sel(ack_timeout=5)
+    assert longest.mean("lost") == 0
+    says("orders wait about # s", longest.mean("write_latency_p99"))
+    for lost in edited("write_rate=700").mine.mean("lost"):
+        says("and about # are lost", lost, to=100)
+
+
+def edit_2():
+    assert not edited("write_rate=400").mine.mean("lost").any()
+    bursts = edited("write_rate=400", 'profile="bursts"', "peak_factor=3", "reps=20").mine
+    says("bursts lose about # on average", bursts.sel(ack_timeout=1).mean("lost"), to=10)
+
+
+def edit_3():
+    tight, enough = edited("write_rate=400", 'delay="100ms"', "ack_timeout=[0.21, 0.25]").mine.mean("lost")
+    says("about # orders are lost; at", tight, to=10)
+    assert enough == 0

@@ -71,3 +71,29 @@ def numbers():
     says("ms on average to # ms after", 1000 * growth.mean("lag_mean")[3])
     says("replay is, which went from # % to", 100 * growth.mean("utilisation")[0])
     says("% to # % in", 100 * growth.mean("utilisation")[3])
+
+
+def edit_1():
+    peak, seconds = recovery("write_rate=910", "duration=60")
+    assert round(seconds / peak) == 10
+
+
+def edit_2():
+    transaction = ('replay_lock="3s"', 'long_txn="3s"'), "write_rate=800"
+    one, eight = recovery(*transaction), recovery(*transaction, "apply_workers=8")
+    for peak, _ in one, eight:
+        says("The peak stays at # s", peak)
+    says("shrinks from # s to # s", one[1], eight[1])
+
+
+def edit_3():
+    bursts = ('replay_lock="3s",', ""), 'profile="bursts"', "peak_factor=3", "write_rate=[400, 500]"
+    assert list(edited(*bursts).mine.mean("lag_max") > 1) == [False, True]
+
+
+def recovery(*changes):
+    """The peak of the plotted lag, and the time from there until it is below 50 ms, in seconds."""
+    picture = edited(*changes, ("mine.plot(", "picture = mine.plot(")).picture
+    times, lag = picture.axes.lines[0].get_xydata().T
+    peak = lag.argmax()
+    return lag[peak] / 1000, times[peak + (lag[peak:] < 50).argmax()] - times[peak]

@@ -87,3 +87,28 @@ def numbers():
     says("ten records, the descent fetches # of the", sent.mean("hashes_sent")[1])
     says("act at once, but leave # keys different", repairs["hints"].mean("divergent_keys"))
     says("from the stale replica, and # keys are", repairs["read repair"].mean("divergent_keys"))
+
+
+def edit_1():
+    mine = edited("value_bytes=20").mine
+    says("The one with # leaves", mine.coords["leaves"][mine.mean("bytes").argmin()])
+
+
+def edit_2():
+    plots = 'display(mine.plot(y="sync_time"), mine.plot(y="round_trips"))'
+    binary, wide = edited(then=plots).mine, edited("fanout=1024", then=plots).mine
+    times = binary.mean("sync_time")
+    says("# leaves finish first, in # s", binary.coords["leaves"][times.argmin()], times.min())
+    for seconds in wide.mean("sync_time")[-2:]:
+        says("large trees take # s", seconds)
+    says("sends # MB instead of # MB. (3)", wide.mean("bytes")[-1] / 1e6, binary.mean("bytes")[-1] / 1e6)
+
+
+def edit_3():
+    removed = ("leaves=[1024, 8192, 32_768, 262_144, 1_048_576],", ""), ("fanout=2,", "")
+    methods = 'method=["merkle", "bloom", "iblt"], differences=10_000'
+    mine = edited(*removed, methods, then='mine.plot(y="still_different")').mine
+    tree, *filters = mine.mean("bytes") / 1e6
+    for megabytes in filters:
+        says("Both send # MB instead of # MB", megabytes, tree)
+    says("leaves # % of the differences", mine.sel(method="bloom").mean("still_different") * 100)

@@ -86,3 +86,54 @@ def numbers():
     says("after # s among 10 nodes, and after # s among", detection[0], detection[-1])
     says("The load hardly changes: # and # messages", rate[0], rate[-1])
     says("declared dead # times in five minutes. Lifeguard brings that down to #.", *accused)
+
+
+def edit_fanout():
+    """Try `fanout=3`."""
+    turn = edited(("fanout=1, seed", "fanout=3, seed"), cell="def rumour")
+    by_hand, built_in = turn.by_hand.mean("rounds_mean"), turn.built_in.mean("rounds_mean")
+    assert abs(by_hand - built_in).max() < 0.5 and by_hand[-1] < 9
+
+
+def edit_pull():
+    """Nodes can also **pull**"""
+    push = "told.add(peer)\n"
+    pull = f"{push}                if peer in informed:\n                    told.add(caller)\n"
+    turn = edited((push, pull), ('mode="push"', 'mode="push_pull"'), cell="def rumour")
+    for runs in turn.by_hand, turn.built_in:
+        says("from 18 to #.", runs.mean("rounds_mean")[-1])
+
+
+def edit_1():
+    six, seven = edited("loss=0.2", "indirect_probes=[6, 7]").mine.mean("failed_probes")
+    assert six > 0.01 > seven
+    preset = '"links.gossip_membership"', 'dl.preset("memberlist")'
+    failed = edited(preset, "loss=0.2", "indirect_probes=[4, 5]").mine.mean("failed_probes")
+    assert list(failed < 0.01) == [False, True]
+
+
+def rumours(*changes, y):
+    settings = (
+        'mode="push", fanout=3,\n    nodes=30, crashes=0,',
+        "indirect_probes=[0, 3],",
+        "reps=3, seed=1,",
+    )
+    return edited(*((old, "") for old in settings), ("failed_probes", y), *changes).mine.mean(y)
+
+
+def edit_2():
+    kept = 'simulate="rumour", nodes=1000, mode=["push", "push_pull"], loss=[0, 0.1, 0.5, 0.8]'
+    push, both = rumours(kept, y="rounds_mean").T
+    says(
+        "needs # rounds instead of # without loss, but # instead of # at",
+        both[0],
+        push[0],
+        both[-1],
+        push[-1],
+    )
+
+
+def edit_3():
+    kept = 'simulate="rumour", nodes=1000, mode=["push", "push_pull"], loss=0'
+    push, _ = rumours(kept, 'stop="counter"', "stop_after=[1, 2, 3, 5]", y="residue")
+    says("With push, # %, # %, # % and # %", *100 * push)

@@ -77,3 +77,22 @@ def numbers():
     says("hashed shards, # % of the scans stall", 100 * hash_scans.mean("stalled_scans")[-1])
     misses = 100 * lookups.sel(routing_ttl=30).mean("directory_misses")
     says("# % of the reads ask the directory. With a hundred, # % do", misses[0], misses[-1])
+
+
+def edit_1():
+    ranges, hashes = edited("scan_fraction=0.2", "nodes=[2, 10, 100]").mine.mean("offered_max")
+    says("Only # times as much with ranges, and # times", ranges[1] / ranges[2], hashes[1] / hashes[2])
+
+
+def edit_2():
+    ranges, hashes = edited("sequential=False").mine.mean("offered_max").T
+    assert np.isclose(hashes[0], ranges[0], rtol=0.02) and (hashes > ranges)[1:].all()
+    ranges, hashes = edited("sequential=False", "zipf=0.8, clustered=True").mine.mean("offered_max").T
+    assert (hashes < ranges)[:3].all() and np.isclose(hashes[3], ranges[3], rtol=0.02)
+    assert (hashes > ranges)[4:].all()
+
+
+def edit_3():
+    lookups = 'scheme="hash", scan_fraction=0, lookup_fraction=[0.03, 0.05, 0.2], index=["local", "global"]'
+    local, shared = edited(lookups).mine.mean("offered_max").T
+    assert list(shared < local) == [False, True, True]

@@ -112,3 +112,41 @@ def numbers():
     says("points still leave it with # times the", busiest[3])
     says("mean, and a hundred with # times.", busiest[-1])
     says("with 50 servers, it moves # % of the keys", 100 * by_modulo[-1])
+
+
+def edit_nearest_point():
+    """give each key to the nearest point in either direction"""
+    lookup = "loads[owners[points[index]]] += 1"
+    nearer = "index -= (position - points[index - 1]) % 2**64 < (points[index] - position) % 2**64"
+    turn = edited((lookup, f"{nearer}\n        {lookup}"), cell="def hash_ring")
+    for nodes in 10, 100:
+        clockwise = turn.engine.sel(nodes=nodes).mean("load_max")  # with 1, 2, 5 and 20 points
+        assert abs(clockwise - turn.built.sel(nodes=nodes, vnodes=1).mean("load_max")).argmin() == 1
+
+
+def edit_1():
+    even, *skewed = edited("zipf=[0, 0.6, 0.7]").mine.mean("load_max").T
+    assert even[2] > 1.5 > even[3] and skewed[0].min() < 1.5 < skewed[1].min()
+
+
+def edit_2():
+    capped = 'zipf=0, vnodes=10, algorithm="bounded", load_factor=[1.01, 1.25, 2]'
+    moved = 100 * edited(capped, ("load_max", "moved")).mine.mean("moved")
+    says("moves # % of the keys with a cap of 2, and # % with", moved[-1], moved[0])
+
+
+def edit_3():
+    copies = "zipf=0, replicas=3, failures=3", ("load_max", "copyset_loss")
+    random, chosen = edited(*copies).mine, edited(*copies, 'algorithm="chosen"').mine
+    says("from # % at 4 points to # % at 256", *100 * random.mean("copyset_loss")[[1, -1]])
+    says("server has # and # times", chosen.mean("load_max")[1], random.mean("load_max")[-1])
+
+
+def edit_4():
+    for name, count in ("servers.csv", 6), ("planned.csv", 9):
+        with open(name, "w") as file:
+            file.write("name,weight,zone\n" + "".join(f"db{k},1,rack{k % 3}\n" for k in range(count)))
+    files = "nodes=50", 'cluster=dl.table("servers.csv"), cluster_after=dl.table("planned.csv")'
+    plots = 'display(mine.plot(y="stored_max_after"), mine.plot(y="copies_moved"))'
+    even = edited(files, "zipf=0, replicas=3", then=plots).mine.sel(vnodes=256)
+    assert 1 < even.mean("stored_max_after") < 1.15 and abs(even.mean("copies_moved") - 1 / 3) < 0.03

@@ -71,3 +71,22 @@ def numbers():
     says("they wait # s longer", extra[0], to=10)
     says("during the move grows to # s.", extra[-1])
     says("The mean is # ms at 10 %, # ms at 15 % and # ms at 30 %", *1000 * whole[[0, 1, -1]])
+
+
+def edit_1():
+    slow = 'write_fraction=0.8, migration_share=[0.02, 0.022], duration="1000s"'
+    assert list(edited(slow, ("migration_time", "moves")).mine.mean("moves")) == [0, 1]
+
+
+def edit_2():
+    skewed, even = (
+        edited(zipf, "write_fraction=0.8").mine.mean("migration_time")[0] for zipf in ("zipf=1.2", "zipf=0")
+    )
+    says("takes # s instead of # s. (3)", skewed, even)
+
+
+def edit_3():
+    sizes = "write_fraction=0.5, migration_share=0.1", "chunks=[2, 8, 32, 128]"
+    resent = edited(*sizes, ("migration_time", "keys_resent")).mine.mean("keys_resent")
+    says("about # keys are resent", resent[0], to=10)
+    assert resent[-1] < 10

@@ -76,3 +76,31 @@ def numbers():
     says("when the store is about # % busy", 4 / singles.mean("offered_max")[0])
     says("key alone keeps a shard # % busy.", 500 * TOP_SHARE)
     says("full at about # reads a second", 4000 / singles.mean("offered_max")[0], to=1000)
+
+
+def edit_1():
+    mine = edited("hot_keys=[1, 20, 500]", then='mine.plot(y="calls_per_request")').mine
+    some, many = mine.sel(hot_keys=20), mine.sel(hot_keys=500)
+    assert many.mean("offered_max").min() > 0.95 * some.mean("offered_max").min()
+    assert (many.mean("calls_per_request") > some.mean("calls_per_request")).all()
+    assert set(some.mean("offered_max").argsort()[:2]) == {2, 3}
+    load = edited("write_fraction=0.8", warns=["unsettled"]).mine.sel(hot_keys=20).mean("offered_max")
+    assert load.argmin() == 2 and load[3] > 1.2 * load[2]
+
+
+def edit_2():
+    mixes = "write_fraction=[0.05, 0.25, 0.5, 0.75, 0.95]"
+    mine = edited("salt=8, hot_keys=20", mixes, 'salt_mode=["pieces", "copies"]').mine
+    salted = mine.mean("offered_max").min(axis=0)
+    assert salted.argmax() == 2
+    says("the load from # % to # %", 100 * unsalted(mixes)[2], 100 * salted[2])
+
+
+def edit_3():
+    mixes = "write_fraction=[0.25, 0.35]"
+    assert list(unsalted(mixes, "cache_size=20") < unsalted(mixes) / 2) == [True, False]
+
+
+def unsalted(*changes):
+    salt = "salt=[2, 4, 8, 16, 32, 64],", "hot_keys=[1, 20],", 'salt_mode="pieces",'
+    return edited(*((old, "") for old in salt), *changes).mine.mean("offered_max")

@@ -85,3 +85,31 @@ def numbers():
     says("but a save still takes # ms, as", 1000 * per_key[-1])
     says("A save gets only # ms faster.", 1000 * (passive[-1] - per_key[-1]))
     says("then loses # writes instead of #.", cut_off["Active-passive"], stopped["Active-passive"])
+
+
+def edit_1():
+    for users, localities in ((80, 10, 10), [0.75, 0.85]), ((1, 1, 1), [0.35, 0.45]):
+        shares = [(f"users={old}", f"users={new}") for old, new in zip((50, 20, 30), users, strict=True)]
+        one_primary, many = edited(*shares, f"locality={localities}").mine.mean("latency_mean").T
+        assert list(many < one_primary) == [False, True]
+
+
+def edit_2():
+    osaka = (
+        "users=30),",
+        'users=30), dict(name="Osaka", users=0, rtt_0="165ms", rtt_1="215ms", rtt_2="10ms"),',
+    )
+    clicks_ms = [
+        1000 * edited(*changes).mine.sel(locality=1, pattern="primary per key").mean("latency_mean")
+        for changes in ([], [osaka], [osaka, "sync_copies=2"])
+    ]
+    says("from # ms to # ms. With two copies it takes # ms", *clicks_ms)
+
+
+def edit_3():
+    anywhere = 'pattern="active_active"', ("sync_copies=1,", ""), ("latency_mean", "conflicts")
+    usual, skewed, at_once = (
+        edited(*anywhere, *more).mine.sel(locality=0.5).mean("conflicts")
+        for more in ([], ["zipf=1"], ["zipf=1", "async_lag=0"])
+    )
+    assert round(skewed / usual) == 12 and at_once > 0

@@ -100,3 +100,23 @@ def numbers():
     says("That makes # inputs a second", HEARTBEAT_INPUTS)
     says("/ 6 = # % of every processor", 100 * idle.mean("machines.0.processor")[-1])
     says("heartbeats need only about # % of a processor", 100 * 30 * HEARTBEAT_INPUTS * 50e-6 / MACHINES)
+
+
+def edit_1():
+    few, some, many = edited("shards=[6, 30, 240]", warns=["overload"]).mine.mean("throughput")
+    says("About #, after # with six shards and # with", many, few, some, to=100)
+
+
+def edit_2():
+    crashed = edited('leaders="packed"', warns=["overload"]).mine.mean("throughput")
+    for reads in edited('leaders="packed"', "faults=None").mine.mean("throughput"):
+        says("Yes, from # to between # and #", reads, crashed.min(), crashed.max(), to=100)
+
+
+def edit_3():
+    writes = "faults=None", 'read_fraction=0, write_work="1ms"', "group_size=[1, 3, 5]"
+    for one, three, five in edited(*writes, "shards=[6, 30]", "reps=1", warns=["overload"]).mine.mean(
+        "throughput"
+    ):
+        says("(3) # a second, whatever", three, to=100)
+        says("one replica it is #, and with five #", one, five, to=100)

@@ -70,3 +70,23 @@ def claim_reported_remedy():
 def check_threshold():
     """By Little's law, the throughput halves when the round trip doubles a worker's time per call."""
     check("the threshold", lab.system["clients"] / lab.rate, lab._tipping_point, tolerance=0.05)
+
+
+def edit_round_trips():
+    """Extend this sweep."""
+    turn = edited(("[0.001, 0.1]", "[0.001, 4 / lab.rate, 0.1]"), cell="trips = dl.axis")
+    share = turn.search.mean("throughput")[1] / turn.lab.rate
+    assert abs(share - 0.5) < 0.03
+
+
+def edit_trials():
+    """Build the other trials yourself"""
+
+    def trial(settings):
+        more = '"outage": "43s"}', f'"outage": "43s"}} | dict({settings})'
+        no_plot = "mine.plot(", "# mine.plot("  # West has no workers, so its line is always empty
+        return edited(("design({})", 'design({"detect": "5s"})'), more, no_plot, cell="trouble = {")
+
+    destroyed, west = trial('outage_kind="crash", outage="1h"').mine, trial("lost_region=1")
+    assert destroyed.lost > 0 and destroyed.recovery_time_max > 5
+    assert west.mine.downtime == 0 and "no worker was interrupted" in west.output
