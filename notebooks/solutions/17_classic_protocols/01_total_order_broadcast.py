@@ -55,3 +55,40 @@ def check_histories():
 
 def numbers():
     says("protocol needs # ms, and Raft # ms", write_latency("Lamport")[-1], write_latency("Raft")[-1])
+
+
+def edit_1():
+    mine = edited("nodes=[3, 9]").mine
+    lamport, raft = mine.mean("messages") / mine.mean("throughput")
+    says("which is # for 9 nodes", lamport[1])
+    assert 18 <= raft[1] < 24
+
+
+def edit_2():
+    mine = edited("loss=0.01", ('"messages"', '"success_ratio"'), warns=["overload", "setting"]).mine
+    lamport, raft = mine.mean("success_ratio")
+    says("about # to # % of", 100 * lamport.min(), 100 * lamport.max(), to=5)
+    assert (raft == 1).all()
+
+
+def edit_3():
+    sequenced = """
+class Sequenced(Replica):  # enough for the FIFO links of the race
+    def broadcast(self, command):
+        self.send("n0", "submit", command=command)
+
+    def on_submit(self, message):
+        for node in self.node_ids:
+            self.send(node, "ordered", command=message["command"])
+
+    def on_ordered(self, message):
+        self.deliver(message["command"])
+"""
+    added = "designs = {", sequenced + 'designs = {"mine": Sequenced, '
+    near, far = (
+        edited(added, ("nodes=near|near|far", places), cell="def spare_at").race.sel(model="mine")
+        for places in ("nodes=near|near|far", "nodes=far|near|near")
+    )
+    for seconds in near.mean("write_latency_mean"):
+        says("No: a write takes # ms", 1000 * seconds)
+    says("80 ms away, it takes # ms", 1000 * far.mean("write_latency_mean")[-1])

@@ -63,3 +63,26 @@ def numbers():
     says("no write for about # ms", 1000 * raft_race.mean("unavailability"), to=10)
     says("# % of its requests fail", 100 * (1 - abd_race.mean("success_ratio")))
     says("takes # ms with ABD and # ms with Raft", *1000 * distance.mean("write_latency_mean")[:, -1])
+
+
+def edit_1():
+    leaderless = edited(then='mine.plot(x="model", y=["latency_p50", "latency_p99"])').mine.sel(model="ABD")
+    says("stays near # ms", 1000 * leaderless.mean("latency_p50"))
+    says("rises to about # ms", 1000 * leaderless.mean("latency_p99"), to=10)
+
+
+def edit_2():
+    follower = 'faults=dl.fault("crash", node=1, at="1s")'
+    assert (
+        not edited(follower, then='mine.plot(x="model", y="unavailability")')
+        .mine.mean("unavailability")
+        .any()
+    )
+
+
+def edit_3():
+    mine = edited("faults=None", "nodes=[3, 5, 9]", then='mine.plot(x="nodes", y="messages")').mine.sel(
+        model="ABD"
+    )
+    assert mine.mean("messages")[-1] > 3 * mine.mean("messages")[0]
+    assert mine.mean("latency_mean")[-1] < 1.1 * mine.mean("latency_mean")[0]

@@ -61,3 +61,25 @@ def numbers():
     chain_times, raft_times = 1000 * length.mean("write_latency_mean")
     says("take # ms on three servers and # ms on nine", chain_times[0], chain_times[-1])
     says("where Raft needs # ms", raft_times[-1])
+
+
+def edit_1():
+    head, middle, tail = (
+        edited(("node=1", node)).mine.sel(model="chain").mean("unavailability")
+        for node in ("node=0", "node=1", "node=2")
+    )
+    says("at about # s against # to # s", tail, *sorted([head, middle]), to=0.05)
+
+
+def edit_2():
+    two = 'faults=dl.faults(dl.fault("crash", node=1, at="1s"), dl.fault("crash", node=2, at="1s"))'
+    chain, raft = edited(two).mine.mean("unavailability")
+    assert chain < 0.8 and raft > 0.95
+
+
+def edit_3():
+    busy = "faults=None", ("arrival_rate=200", "clients=40"), ('"unavailability"', '"throughput"'), "reps=1"
+    turn = edited(*busy, then="print(mine)")
+    says("it serves about # requests a second, and Raft about #. The", *turn.mine.mean("throughput"), to=1000)
+    assert "disk of node" in turn.output and "processor of node 0" in turn.output
+    says("with # against #.", *edited(*busy, "fsync=0").mine.mean("throughput"), to=1000)

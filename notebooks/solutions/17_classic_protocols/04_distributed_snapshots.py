@@ -1,5 +1,7 @@
 """The conclusions of L17.04. The tests run them with the notebook's variables."""
 
+import ast
+
 RATE = 3 * 10 / 0.01  # € per second: three branches each send 10 € every 10 ms
 
 
@@ -51,3 +53,26 @@ def check_littles_law():
 
 def numbers():
     says("the balances are # € short", counts["balances at one instant"][1][-1], to=10)
+
+
+def printed_totals(*changes):
+    lines = edited(*changes).output.strip().split("\n")
+    return {name: ast.literal_eval(sums) for name, _, sums in (line.partition(" ") for line in lines)}
+
+
+def edit_1():
+    right, low, high = printed_totals().values()
+    assert set(right) == {300} and min(low) < max(low) <= 300 <= min(high) < max(high)
+
+
+def edit_2():
+    unordered = ('ordering="fifo",', ""), "duration=1"
+    sums = printed_totals(*unordered)["Bank"]
+    assert round(sum(total != 300 for total in sums) / len(sums), 1) == 0.9
+    assert set(printed_totals(*unordered, 'delay="2ms"')["Bank"]) == {300}
+
+
+def edit_3():
+    whole = printed_totals("duration=1")["Bank"]
+    lossy = printed_totals("duration=1", ("heal_time=0", "heal_time=0, loss=0.01"))["Bank"]
+    assert len(lossy) < len(whole) and lossy[-1] < lossy[0] <= 300

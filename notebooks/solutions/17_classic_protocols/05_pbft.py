@@ -69,3 +69,21 @@ def numbers():
     batched = dl.sweep("lab.testbed", model=batching, **machines, **load, reps=1, seed=1, progress=False)
     says("13 replicas complete # writes a second", batched.mean("throughput")[-1])
     says("by a factor of #.", unsafe[4] / unsafe[5])
+
+
+def edit_1():
+    why = 'print(mine.replay({"nodes": "2 of 4"}, rep=0).why)'
+    first = "[PBFT] * (4 - liars) + [Liar] * liars", "[Liar] * liars + [PBFT] * (4 - liars)"
+    assert "nobody had written" in edited(then=why).output
+    assert "the request with sequence number" in edited(first, then=why).output
+
+
+def edit_2():
+    larger = 'teams={f"2 of {n}": [PBFT] * (n - 2) + [Liar] * 2 for n in (5, 6, 7)}'
+    assert list(edited(larger).mine.mean("violated") > 0) == [True, True, False]
+
+
+def edit_3():
+    run = edited(then="run = store.replace(nodes=[Liar] + [PBFT] * 3, duration=2).run(seed=1)").run
+    assert run.valid and run.nodes["n1"]["view"] == 1
+    says("takes about # s", run.latency_max)

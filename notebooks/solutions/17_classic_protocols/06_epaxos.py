@@ -50,3 +50,30 @@ def check_round_trips():
 def numbers():
     says("A write takes # ms, against # ms", 1000 * leaderless[0], 1000 * leader[0])
     says("With 256 keys, it takes # ms", 1000 * leaderless[-1])
+
+
+def edit_1():
+    for keys in "keys=1", "keys=1000":
+        says("takes about # ms with any", 1000 * edited(keys).mine.sel(nodes=3).mean("latency_mean"))
+
+
+def edit_2():
+    both = "read_fraction=0.5", ('y="latency_mean"', 'y=["write_latency_mean", "read_latency_mean"]')
+    calm, busy = (
+        1000 * edited(*both, rate).mine.sel(nodes=5).mean("read_latency_mean")
+        for rate in ("arrival_rate=50", "arrival_rate=200")
+    )
+    says("about # ms at 50 requests", calm, to=10)
+    assert busy > 400
+
+
+def edit_3():
+    places, latency = ["Virginia", "California", "Oregon", "Japan", "Ireland"], {}
+    for k, first in enumerate(places):
+        order = "dl.topology(round_trips)", f"dl.topology(round_trips, nodes={places[k:] + places[:k]})"
+        mine = edited(order, ("[1, 4, 16, 256]", "[256]"), cell="round_trips = {").race
+        latency[first], without_leader = 1000 * mine.mean("latency_mean")[:, 0]
+        assert latency[first] > 1.3 * without_leader
+    assert sorted(latency, key=latency.get)[2:] == ["Virginia", "Japan", "Ireland"]
+    for best in "California", "Oregon":
+        says("with about # ms, and Ireland", latency[best])
