@@ -165,7 +165,7 @@ class Reader:
     ) -> SimpleNamespace:
         """Run a changed cell, and return its variables, with the text of all that it showed as `output`.
 
-        `cell` is text that only that cell has; by default it is the cell of "Your turn", in an empty notebook.
+        `cell` is text that only that cell has. Without it, that of "Your turn" runs in an empty notebook.
         The later cells run too, up to the one with the text `until`, and at last the new cell `then`.
         `warns` lists the codes of all warnings.
         """
@@ -213,7 +213,8 @@ def faults(path: str, lesson_id: str) -> list[str]:
     texts, reader = instructions(notebook.cells, functions), Reader(notebook.cells)
     copies = [*nbformat.read(path, 4).cells, _teaching_notes(Path(path), lesson_id)]
     numbers = Numbers(nbformat.v4.new_notebook(cells=copies))
-    scope: Variables = {"edited": reader.edited, "says": numbers.says, "dl": distlab}
+    blocks = re.findall(r"```python\n(.*?)```", _prose(notebook.cells), re.DOTALL)
+    scope: Variables = {"edited": reader.edited, "says": numbers.says, "dl": distlab, "code_to_paste": blocks}
     solution = [one.node for one in needed(functions, statements(file.read_text(encoding="utf-8")))]
     exec(compile(ast.Module(solution, []), file, "exec"), scope)  # noqa: S102
     found = []

@@ -15,7 +15,8 @@ from test_notebooks import FOLDER
 from test_open_lessons import faults_of
 
 PATHS = {name: FOLDER / entry["path"] for name, entry in syllabus.notebooks(FOLDER).items()}
-WITH_EDITS = [name for name, path in PATHS.items() if suggested_edits.edit_functions(path)]
+CASES = {name: pytest.param(name, id=path.stem) for name, path in PATHS.items()}
+WITH_EDITS = [case for name, case in CASES.items() if suggested_edits.edit_functions(PATHS[name])]
 
 
 def carry_out(nursery: Nursery, folder: Path, path: Path, name: str) -> str:
@@ -23,7 +24,7 @@ def carry_out(nursery: Nursery, folder: Path, path: Path, name: str) -> str:
     return faults_of(nursery, folder, call, DISTLAB_PROCESSES="never")
 
 
-@pytest.mark.parametrize("name", PATHS)
+@pytest.mark.parametrize("name", CASES.values())
 def test_each_suggestion_has_a_function(name: str) -> None:
     assert not (found := list(suggested_edits.untested(PATHS[name]))), "\n".join(found)
 

@@ -1,9 +1,6 @@
 """The conclusions of L13.07. The tests run them with the notebook's variables."""
 
-import json
-import re
 import warnings
-from pathlib import Path
 
 from distlab.lesson.graders import lease_candidate
 
@@ -90,7 +87,7 @@ def claim_rules():
 
 def claim_own_candidate():
     """When your candidate passes, sweep it"""
-    pasted = pasted_code()
+    pasted = code_to_paste[0]
     scope = {"dl": dl, "__name__": "__main__"}
     exec(task.key["answer"] + pasted.replace("reps=20", 'reps=4, executor="threads"'), scope)  # noqa: S102
     assert scope["own"].mean("violated")[[0, -1]].tolist() == [0, 1]
@@ -146,15 +143,6 @@ def edit_kubernetes():
     assert polled > plain
 
 
-def pasted_code():
-    """The block of Python that the lesson asks the reader to paste."""
-    solution = Path(pasted_code.__code__.co_filename)
-    notebook = solution.parents[2] / solution.parent.name / f"{solution.stem}.ipynb"
-    cells = json.loads(notebook.read_text(encoding="utf-8"))["cells"]
-    (pasted,) = re.findall(r"```python\n(.*?)```", "".join("".join(c["source"]) for c in cells), re.DOTALL)
-    return pasted
-
-
 def edit_cut_off_own_candidate():
     """Then cut the owner off instead"""
 
@@ -163,10 +151,10 @@ def edit_cut_off_own_candidate():
         turn = edited("reps=2", cell="mine = dl.sweep(", then=candidate + pasted)
         return 100 * turn.own.mean("violated")
 
-    frozen = two_owners(8, pasted_code())
+    frozen = two_owners(8, code_to_paste[0])
     assert frozen[2] == 0 and frozen[4] == 100
     cut = (
-        pasted_code()
+        code_to_paste[0]
         .replace('"pause"', '"isolate"')
         .replace("heal_time=0,", 'heal_time=0, drift=100_000, clock_spread="worst",')
     )

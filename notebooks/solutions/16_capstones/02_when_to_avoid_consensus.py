@@ -2,7 +2,6 @@
 
 import json
 import re
-from pathlib import Path
 
 CRDT = "replication.crdt_replica"
 near, far = 1000 * raft.sel(delay=0.05).mean("latency_mean")
@@ -112,11 +111,7 @@ def edit_3():
 
 def edit_own_region():
     """Once your `Region` works, give it customers and watch it."""
-    solution = Path(edit_own_region.__code__.co_filename)
-    notebook = solution.parents[2] / solution.parent.name / f"{solution.stem}.ipynb"
-    cells = json.loads(notebook.read_text(encoding="utf-8"))["cells"]
-    (pasted,) = re.findall(r"```python\n(.*?)```", "".join("".join(c["source"]) for c in cells), re.DOTALL)
-    output = edited(cell="mine = dl.sweep(", then='exec(task.key["answer"])\n' + pasted).output
+    output = edited(cell="mine = dl.sweep(", then='exec(task.key["answer"])\n' + code_to_paste[0]).output
     sold = {loss: json.loads(runs) for loss, runs in re.findall(r"^([\d.]+) (\[.*\])$", output, re.MULTILINE)}
     assert sold["0.4"] == [15] * 5
     says("and about # with 80 %", sum(sold["0.8"]) / 5)
