@@ -3,14 +3,19 @@
  *
  * The call of a write and the reply to a read must have a value. Events whose value no checker uses need
  * none. Of other functions, such as those of a user's specification, we cannot know it. Such an event may
- * lack its value unless it has another field that never occurs beside a value, and so stands for it. */
+ * lack its value unless it has another field that never occurs beside a value, and so stands for it.
+ *
+ * Many writers of JSON omit every null. The reply to a read counts as such an event of unknown need if the
+ * text shows that habit: no value is null, and other reads have their values. */
 #include "engine/history/absent.h"
 
 #include <inttypes.h>
 
+#include <distlab/history_text.h>
+
 #include "engine/base/texts.h"
 
-typedef enum need { NEEDS_NONE, MAY_NEED, NEEDS_VALUE } need;
+typedef enum need { NEEDS_NONE, MAY_NEED, NEEDS_UNLESS_NULL, NEEDS_VALUE } need;
 
 static need need_of(const dlab_history_event *e, bool has_key)
 {
@@ -23,7 +28,7 @@ static need need_of(const dlab_history_event *e, bool has_key)
     case DLAB_F_GET:
     case DLAB_F_DEQUEUE:
     case DLAB_F_DEQ:
-    case DLAB_F_POP: return is_call ? NEEDS_NONE : NEEDS_VALUE;
+    case DLAB_F_POP: return is_call ? NEEDS_NONE : NEEDS_UNLESS_NULL;
     case DLAB_F_WRITE:
     case DLAB_F_W:
     case DLAB_F_PUT:
@@ -69,8 +74,18 @@ static bool is_misspelt_key(const char *name, size_t length)
 int dlab_absent_check(dlab_other_fields *others, const dlab_reader *reader, const dlab_history *history,
                       const dlab_history_event *event, bool has_value, bool has_key)
 {
-    const need needed = has_value ? NEEDS_NONE : need_of(event, has_key);
     const dlab_other_field here = { .line = event->line, .f = event->f, .type = event->type };
+    need needed = need_of(event, has_key);
+    others->has_null |= has_value && event->value.kind == DLAB_VALUE_NIL;
+    others->has_read_value |= has_value && needed == NEEDS_UNLESS_NULL;
+    if (has_value) needed = NEEDS_NONE;
+    if (needed == NEEDS_UNLESS_NULL) {
+        needed = reader->notation == DLAB_NOTATION_JSON && !others->has_null ? MAY_NEED : NEEDS_VALUE;
+        if (others->bare_read.line == 0) others->bare_read = here;
+    }
+    /* The steps of a transaction name their keys. */
+    const bool is_transaction = event->f == DLAB_F_TXN;
+    const bool lacks_key = !has_key && !is_transaction && event->type == DLAB_HISTORY_INVOKE;
     uint32_t suspect = UINT32_MAX;
     for (size_t i = 0; i < others->nodes.count; i++) {
         const dlab_form *node = &dlab_reader_nodes(reader)[others->nodes.rows[i]];
@@ -79,16 +94,18 @@ int dlab_absent_check(dlab_other_fields *others, const dlab_reader *reader, cons
                                      reader->memory, reader->err);
         if (code == DLAB_OK && id == others->uses.count) {
             const char *name = dlab_texts_at(&others->names, id, NULL);
-            if (!has_key && event->type == DLAB_HISTORY_INVOKE && is_misspelt_key(name, node->length))
+            if (lacks_key && is_misspelt_key(name, node->length))
                 return dlab_fail(reader->err, DLAB_EINVAL,
-                                 "line %" PRId64 ": the event has no key; is '%s' meant to be it?",
+                                 "line %" PRId64 ": the event has no key; expected the field 'key', with nil "
+                                                 "or null if there is none; is '%s' meant to be it?",
                                  event->line, name);
             code = dlab_rows_extend(&others->uses, 1, reader->memory, reader->err);
         }
         if (code != DLAB_OK) return code;
         dlab_other_field *use = &others->uses.rows[id];
         if (has_value || (needed == NEEDS_NONE && event->type == DLAB_HISTORY_INVOKE)) use->is_context = true;
-        if (use->is_context) continue;
+        const bool is_list = dlab_reader_nodes(reader)[node->next].kind == DLAB_NODE_LIST;
+        if (use->is_context || (is_transaction && !is_list)) continue;
         if (needed == MAY_NEED && use->line == 0) *use = here;
         if (suspect == UINT32_MAX) suspect = id;
     }
@@ -104,7 +121,8 @@ int dlab_absent_finish(const dlab_other_fields *others, const dlab_history *hist
         if (use->line != 0 && !use->is_context)
             return fail_without_value(history, use, dlab_texts_at(&others->names, id, NULL), err);
     }
-    return DLAB_OK;
+    if (others->bare_read.line == 0 || (!others->has_null && others->has_read_value)) return DLAB_OK;
+    return fail_without_value(history, &others->bare_read, NULL, err);
 }
 
 void dlab_other_fields_free(dlab_other_fields *others, dlab_memory *memory)

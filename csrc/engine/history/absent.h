@@ -15,13 +15,16 @@ typedef struct dlab_other_fields {
     dlab_texts names;
     DLAB_TYPED_ROWS(dlab_other_field) uses; /* by the id of the name */
     DLAB_TYPED_ROWS(uint32_t) nodes;        /* of the names in the current event */
+    dlab_other_field bare_read;             /* the first reply to a read that leaves out its value */
+    bool has_null, has_read_value;          /* some event has the value nil; some reply to a read has one */
 } dlab_other_fields;
 
 /* Fail if the event, which the reader has just read, certainly lacks its value or misspells its key. */
 int dlab_absent_check(dlab_other_fields *others, const dlab_reader *reader, const dlab_history *history,
                       const dlab_history_event *event, bool has_value, bool has_key);
 
-/* After the last event: fail if some field has only occurred in place of a value. */
+/* After the last event: fail if some field has only occurred in place of a value, or if the reply to a read
+ * lacks its value although the text does not omit nulls. */
 int dlab_absent_finish(const dlab_other_fields *others, const dlab_history *history, dlab_error *err);
 
 void dlab_other_fields_free(dlab_other_fields *others, dlab_memory *memory);

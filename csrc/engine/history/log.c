@@ -150,8 +150,10 @@ static int fail_field(const converter *c, const char *field, span word)
     static const char missing[] = "missing";
     const span found = word.at < word.end ? word : (span){ missing, missing + strlen(missing) };
     return dlab_fail(c->err, DLAB_EINVAL,
-                     "line %zu: %s is %.*s; expected an event such as '0 :invoke :write 1'", c->line, field,
-                     size_of(found) < WORD_SHOWN ? (int)size_of(found) : WORD_SHOWN, found.at);
+                     "line %zu: %s is %.*s; expected an event such as '0 :invoke :write 1'. Correct the "
+                     "line, or remove it if it is no event",
+                     c->line, field, size_of(found) < WORD_SHOWN ? (int)size_of(found) : WORD_SHOWN,
+                     found.at);
 }
 
 /* Fail if three consecutive words are an event with one damaged field. Words of other messages can follow a

@@ -9,7 +9,7 @@ import numpy as np
 
 from distlab._base.aliases import Json
 from distlab._base.checks import nearest, short
-from distlab._histories.tables import EVENT_FIELDS
+from distlab._histories.tables import EVENT_FIELDS, item
 
 
 def _json(value: object) -> Json:
@@ -34,10 +34,10 @@ def event_line(index: int, event: dict[str, Any]) -> str:
                 f"event {index}: expected one of the fields {', '.join(EVENT_FIELDS)}, got {short(name)}"
                 + (f"; did you mean {near!r}?" if near else "")
             )
+    cells = {field: item(value) for field, value in event.items()}  # pandas has NaN for a missing value
+    if cells.get("key") is None:
+        cells.pop("key", None)
     try:
-        return json.dumps(
-            {field: value for field, value in event.items() if field != "key" or value is not None},
-            default=_json,
-        )
+        return json.dumps(cells, default=_json)
     except (TypeError, ValueError, RecursionError) as error:
         raise type(error)(f"event {index}: {error}") from None

@@ -421,7 +421,7 @@ class History:
     def from_frame(cls, frame: DataFrame) -> History:
         """Make a history from a pandas DataFrame with the columns of `frame()` or of `from_events`.
 
-        Other columns are ignored.
+        Other columns are ignored, unless one holds the values that writes or reads lack.
         """
         if not hasattr(frame, "columns") or not hasattr(frame, "to_dict"):
             raise TypeError(f"frame must be a DataFrame, not {short(frame)}")

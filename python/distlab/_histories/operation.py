@@ -10,6 +10,8 @@ OUTCOMES = ("invoke", "ok", "fail", "info")
 NIL, INT, BOOL, TEXT, LIST = range(5)  # kinds of values, as the core numbers them
 OTHER_VALUES = r"nil|null|None|true|false|True|False|[+-]?\.?\d[\w.+-]*"  # what text is not, without quotes
 ASKING = ("read", "get", "dequeue", "pop", "contains")  # functions for which nil is an answer
+READS, WRITES = ("read", "r", "get"), ("write", "w", "put")
+TAKES, ADDS = ("dequeue", "deq", "pop"), ("add", "append", "enqueue", "enq", "push")
 NEVER = 2**63 - 1  # the time of an answer that never came
 
 

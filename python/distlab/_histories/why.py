@@ -7,7 +7,18 @@ from typing import TYPE_CHECKING, Any
 import numpy as np
 
 from distlab import _core
-from distlab._histories.operation import NIL, OUTCOMES, Operation, describe, time_text, value_text
+from distlab._histories.operation import (
+    ADDS,
+    NIL,
+    OUTCOMES,
+    READS,
+    TAKES,
+    WRITES,
+    Operation,
+    describe,
+    time_text,
+    value_text,
+)
 from distlab._histories.reading import lines_text
 
 if TYPE_CHECKING:
@@ -19,8 +30,6 @@ if TYPE_CHECKING:
 STATES_SHOWN, OPERATIONS_SHOWN, READS_SHOWN, ELEMENTS_SHOWN = 8, 40, 3, 6
 LOCK_STATES = {"true": "locked", "false": "free"}
 RECHECK_SECONDS = 1.0  # time limit for each recheck with a different option
-READS, WRITES = ("read", "r", "get"), ("write", "w", "put")
-TAKES, ADDS = ("dequeue", "deq", "pop"), ("add", "append", "enqueue", "enq", "push")
 COLLECTIONS = ("set", "queue", "stack", "list_append")
 REGISTERS = ("register", "cas_register", "key_value")
 LIMITS = {"budget of states": "states", "memory budget": "memory", "seconds": "seconds"}

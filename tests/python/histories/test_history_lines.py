@@ -122,6 +122,9 @@ def test_an_operation_without_its_value_is_refused(tmp_path: Path, form: str) ->
         ("increment", {"by": 5}, {}, "line 1: .* no value.*'by'"),
         ("cas", {"value": [1, 2]}, {"swapped": False}, "line 2: .* no value.*'swapped'"),
         ("write", ONE | {"Key": 1}, ONE, "line 1: .* no key.*'Key'"),
+        ("txn", {"steps": [["w", 1, 1]]}, {"type": "info"}, "line 1: .* no value.*'steps'"),
+        ("txn", {"level": "causal"}, {"value": []}, None),
+        ("txn", {"value": [], "keys": [1]}, {"value": []}, None),
         ("reset", {"index": 0}, {"node": "a"}, None),
         ("increment", {}, {}, None),
         ("remove", {"key": 1}, {}, None),
@@ -142,6 +145,48 @@ def test_another_field_is_refused_only_in_place_of_one_of_ours(
         return
     with pytest.raises(ValueError, match=error):
         dl.History.from_jsonl(text)
+
+
+@pytest.mark.parametrize(
+    ("reply", "later", "error"),
+    [
+        ({}, ONE, None),
+        ({"node": "a"}, ONE | {"node": "b"}, None),
+        ({"data": 2}, ONE, "line 2: .* no value.*'data'"),
+        ({}, {}, "line 2: .* no value"),
+        ({}, NIL, "line 2: .* no value"),
+    ],
+)
+def test_a_read_of_nil_needs_no_value_in_json_that_omits_nulls(
+    reply: Event, later: Event, error: str | None
+) -> None:
+    events = [*operation(0, "read", {}, reply), *STALE[:2], *operation(0, "read", {}, later)]
+    text = "\n".join(map(json.dumps, events))
+    with pytest.raises(ValueError, match="line 2: .* no value"):
+        dl.History.from_edn("\n".join(map(edn, events)))
+    if error is None:
+        assert [op.result for op in dl.History.from_jsonl(text)] == [None, 1, 1]
+        return
+    with pytest.raises(ValueError, match=error):
+        dl.History.from_jsonl(text)
+
+
+@pytest.mark.tier(1)
+def test_a_table_with_values_in_another_column_is_refused() -> None:
+    pd = pytest.importorskip("pandas")
+    events = [*operation(0, "read", NIL, NIL), *STALE[:2], *operation(0, "read", NIL, ONE)]
+    frame = pd.DataFrame(events)
+    operations = dl.History.from_events(events).frame()
+    for sound in (frame.assign(node="a"), frame.to_dict("records"), operations.assign(node="a")):
+        assert dl.check_linearizable(sound).valid is True
+    for error, wrong in {
+        "row 6: the read .* 'data' to 'value'": pd.DataFrame([*events[:5], events[5] | NIL | {"data": 1}]),
+        "row 1: the write .* 'val' to 'value'": pd.DataFrame(operation(0, "write", {"val": 1}, ONE)),
+        "row 1: the read .* 'result'": operations.rename(columns={"result": "output"}),
+        "row 2: the write .* 'argument'": operations.rename(columns={"argument": "input"}),
+    }.items():
+        with pytest.raises(ValueError, match=error):
+            dl.check_linearizable(wrong)
 
 
 def test_a_damaged_event_of_a_log_names_its_field(tmp_path: Path) -> None:
