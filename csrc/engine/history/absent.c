@@ -97,7 +97,7 @@ int dlab_absent_check(dlab_other_fields *others, const dlab_reader *reader, cons
             if (lacks_key && is_misspelt_key(name, node->length))
                 return dlab_fail(reader->err, DLAB_EINVAL,
                                  "line %" PRId64 ": the event has no key; expected the field 'key', with nil "
-                                                 "or null if there is none; is '%s' meant to be it?",
+                                 "or null if there is none; is '%s' meant to be it?",
                                  event->line, name);
             code = dlab_rows_extend(&others->uses, 1, reader->memory, reader->err);
         }
