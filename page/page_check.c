@@ -82,7 +82,8 @@ static void read_options(call *c, char **at)
     }
 }
 
-/* Parse the initial value: nil, a boolean, an integer, or text. */
+/* Parse the initial value: nil, a boolean, an integer, or text with or without quotes. To take a list or a
+ * fraction for text would give a verdict on another question. */
 static void set_initial(call *c)
 {
     char *end;
@@ -90,10 +91,18 @@ static void set_initial(call *c)
     const char *text = c->initial;
     if (text == NULL || strcmp(text, "nil") == 0 || strcmp(text, "null") == 0) return;
     const long long number = strtoll(text, &end, 10);
+    const size_t length = strlen(text);
+    const size_t quotes = length > 1 && text[0] == '"' && text[length - 1] == '"';
     if (*text != '\0' && *end == '\0') c->options.initial = dlab_int(number);
+    else if (end != text || *text == '[')
+        (void)dlab_fail(
+            &c->err, DLAB_EINVAL,
+            "the initial value is %.40s; expected nil, true, false, an integer, or text in quotes. "
+            "distlab in Python also takes lists and fractions",
+            text);
     else if (strcmp(text, "true") == 0 || strcmp(text, "false") == 0)
         c->options.initial = dlab_bool(*text == 't');
-    else if (dlab_history_intern(&c->history, text, strlen(text), &id, &c->err) == DLAB_OK)
+    else if (dlab_history_intern(&c->history, text + quotes, length - 2 * quotes, &id, &c->err) == DLAB_OK)
         c->options.initial = dlab_text(id);
 }
 

@@ -152,8 +152,8 @@ function verdictWords(answer, { spec = "register", criterion }) {
   const stuck = answer.shown.find((op) => op.index === answer.stuck);
   const why = stuck ? `${describeWithLines(stuck)} fits into no valid order.` : "";
   const pending = [...new Set(answer.pending)].slice(0, 4).join("; ");
-  const were =
-    pending && !answer.excerpt && `Possible states when it took effect (within the witness): ${pending}.`;
+  const hasStates = stuck && pending && !answer.excerpt;
+  const were = hasStates && `Possible states when it took effect (within the witness): ${pending}.`;
   const these =
     answer.witnesses === 1 ? "This operation alone has" : `These ${answer.witnesses} operations alone have`;
   const alone = `${these} no valid order (red).`;

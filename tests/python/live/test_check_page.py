@@ -117,6 +117,10 @@ def test_the_page_never_changes_the_question(page: Page) -> None:
     assert "T0, line 2" in page.words() and "T1, line 3" in page.words()
     page.choose("stale.log")
     assert page.words().startswith("Not linearizable")
+    page.find("option[value=sequential]").click()
+    page.choose("queue.log")
+    page.find("option[value=queue]").click()
+    assert page.words().startswith("Not sequentially") and "when it took effect" not in page.words()
     page.find("option[value=register]").click()
     page.choose("skew.edn")
     assert page.words().startswith(f"{REFUSED}\nline 2: ") and page.value("spec") == "register"
@@ -129,6 +133,20 @@ def test_a_mistake_in_a_file_is_no_verdict(page: Page) -> None:
     assert "read = 1 (lines 3 and 4)" in page.words()
     page.choose("failed.log")
     assert page.words().startswith("Nothing to check")
+
+
+def test_an_initial_value_is_read_as_meant_or_refused(page: Page) -> None:
+    page.find("summary").click()
+    page.find("[name=text]").send_keys('0 :invoke :read nil\n0 :ok :read "a"')
+    for typed, heading in {
+        '"a"': "Linearizable",
+        "a": "Linearizable",
+        "[1]": REFUSED,
+        "1.5": REFUSED,
+    }.items():
+        page.find("[name=initial]").clear()
+        page.find("[name=initial]").send_keys(f"{typed}\n")
+        assert page.words().startswith(heading), typed
 
 
 def test_a_long_check_can_be_stopped(page: Page) -> None:
