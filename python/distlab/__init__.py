@@ -168,27 +168,11 @@ def _families():
     return sorted({name.partition(".")[0] for name in _core.models()})
 
 
-# Not SyntaxError, which IPython shows in a way of its own.
-_MISTAKES = (ValueError, TypeError, LookupError, AttributeError, RuntimeError, OSError, ImportError,
-             ArithmeticError, NameError, AssertionError, MemoryError)  # fmt: skip
-
-
-def _shorten(error, trace):
-    """Return the traceback to show for an exception that nobody has caught."""
-    if not isinstance(error, _MISTAKES) or error.__traceback__ is None:
-        return trace
-    from ._base import short_tracebacks
-
-    short_tracebacks.shorten(error)
-    return error.__traceback__
-
-
 def _show_in_script(kind, error, trace, show=sys.excepthook):
-    show(kind, error, _shorten(error, trace))
+    from ._base.short_tracebacks import shortened
 
-
-def _show_in_shell(shell, kind, error, trace, tb_offset=None):
-    shell.showtraceback((kind, error, _shorten(error, trace)), tb_offset=tb_offset)
+    with shortened(error) as short:
+        show(kind, error, short or trace)
 
 
 def _join_shell():
@@ -197,12 +181,11 @@ def _join_shell():
     A shell can start after the import, so this is called again whenever a name is looked for.
     """
     if hasattr(sys.modules.get("IPython"), "get_ipython"):
+        from ._base import short_tracebacks
         from ._find import completion
 
         completion.install(sys.modules[__name__], lambda: [*__all__[:-1], "exercises", *_families()])
-        shell = sys.modules["IPython"].get_ipython()
-        if shell is not None and not shell.custom_exceptions:  # IPython has room for only one handler
-            shell.set_custom_exc(_MISTAKES, _show_in_shell)
+        short_tracebacks.install(sys.modules["IPython"].get_ipython())
 
 
 def __getattr__(name):

@@ -61,7 +61,7 @@ def walk(
     if not isinstance(run, Scene) and not hasattr(run, "show"):
         raise TypeError(f"expected a run, a search or a scene to walk through, got {short(run)}")
     for step in steps:
-        if not isinstance(step, (tuple, list)) or len(step) != 2:
+        if not isinstance(step, (tuple, list)) or len(step) != 2 or not isinstance(step[1], str):
             raise TypeError(f"each step must be (cue, sentence), not {short(step)}")
     scene = copy.copy(run if isinstance(run, Scene) else run.show())
     changes = looks.changes_for(scene, look)

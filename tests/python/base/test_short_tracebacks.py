@@ -7,10 +7,11 @@ import sys
 import traceback
 
 import pytest
+from matplotlib.units import ConversionError
 
 import distlab as dl
 import jupyter_driving as lab
-from distlab._base.short_tracebacks import shorten
+from distlab._base.short_tracebacks import shortened
 
 STATION = "queueing.station"
 
@@ -31,13 +32,29 @@ def handle_and_fail():
         raise ValueError("my own words") from error
 
 
+class GivenUpError(Exception):
+    pass
+
+
+def give_up(*_):
+    raise GivenUpError
+
+
+def draw_a_label_at_no_number():
+    picture = dl.plot({"line": ([1, 2], [1, 2])})
+    picture.axes.text(1, "5ms", "here")
+    picture.png()
+
+
 def show(call):
-    """Return the type of the error, and its traceback before and after it is shortened."""
-    with pytest.raises(Exception) as caught:
+    """Return the type of the error, and its traceback before and while it is shortened."""
+    with pytest.raises(BaseException) as caught:
         call()
     before = "".join(traceback.format_exception(caught.value))
-    shorten(caught.value)
-    return caught.type, before, "".join(traceback.format_exception(caught.value))
+    with shortened(caught.value):
+        shown = "".join(traceback.format_exception(caught.value))
+    assert "".join(traceback.format_exception(caught.value)) == before, "a bug report needs all frames"
+    return caught.type, before, shown
 
 
 MISTAKES = {
@@ -52,6 +69,9 @@ MISTAKES = {
     "in a node": (dl.NodeError, lambda: dl.Cluster([Careless] * 3, workload="echo").run()),
     "in a policy": (dl.PolicyError, lambda: dl.run("services.graph", balancer=lambda: 1 / 0)),
     "in a callback": (ZeroDivisionError, lambda: dl.sweep(STATION, jobs=10, progress=lambda *_: 1 / 0)),
+    "of the user's own class": (GivenUpError, lambda: dl.sweep(STATION, jobs=10, progress=give_up)),
+    "found while a picture is drawn": (ConversionError, draw_a_label_at_no_number),
+    "in a step": (TypeError, lambda: dl.lesson.walk(dl.run(STATION, jobs=10), ("takes", 3))),
     "in a lesson": (TypeError, lambda: dl.lesson.walk(3)),
     "the cause of the user's error": (ValueError, handle_and_fail),
 }
@@ -77,6 +97,7 @@ def test_a_mistake_shows_only_the_lines_of_the_user(name):
         "def bug(): return bug(1)",
         "def bug(): raise ValueError(f'expected {None.name}')",
         "def bug(): raise AssertionError",
+        "def bug(): raise KeyboardInterrupt",
         "def bug(): raise _core.BrokenInvariantError('broken')",
         "def bug(): return json.loads('{')",
         "def bug(): return _core.quantity(None.text, 's')",
@@ -107,17 +128,28 @@ def test_a_notebook_shows_the_cell_for_a_mistake_and_all_frames_for_a_bug(tmp_pa
     import nbformat
     from nbclient import NotebookClient
 
+    (tmp_path / "mine.py").write_text(f"import distlab as dl\ndl.run('{STATION}', servers=0)")
+    unrelated_cell = "def mine():\n    return 1 / 0\nmine()"
     cells = [
+        unrelated_cell,
         f"import distlab as dl\ndl.sweep('{STATION}', arrival_rate=[5, 10], reps=2).plot(y='latncy')",
+        "%tb",
         "from distlab._base import units\nunits.number(object())",
-        "def mine():\n    return 1 / 0\nmine()",
+        unrelated_cell,
+        "%run mine.py",
+        "picture = dl.plot({'line': ([1, 2], [1, 2])})\npicture.axes.text(1, '5ms', 'here')\npicture",
         "get_ipython().set_custom_exc((KeyError,), lambda *_, **__: print('mine'))\ndl.Drill('nothing')",
     ]
     notebook = nbformat.v4.new_notebook(cells=list(map(nbformat.v4.new_code_cell, cells)))
     NotebookClient(notebook, allow_errors=True).execute(env=lab.environment(tmp_path), cwd=str(tmp_path))
-    *errors, own_handler = (cell.outputs[-1] for cell in notebook.cells)
-    mistake, bug, unrelated = (re.sub(r"\x1b\[[\d;]*m", "", "\n".join(out.traceback)) for out in errors)
+    errors = ("\n".join(out.traceback) for out in lab.outputs(notebook, "traceback"))
+    before, mistake, complete, bug, unrelated, script, drawing = (
+        re.sub(r"\x1b\[[\d;]*m", "", error) for error in errors
+    )
     assert "----> 2 dl.sweep(" in mistake and "File " not in mistake and len(mistake.splitlines()) < 10
+    assert "distlab/_" in complete and complete.splitlines()[-1] == mistake.splitlines()[-1]
     assert "units.py" in bug
-    assert unrelated.count("Cell In[3]") == 2 and "File " not in unrelated
-    assert own_handler.text == "mine\n"
+    assert unrelated == before.replace("In[1]", "In[5]")
+    assert re.findall(r"File \S*?(\w+\.py)", script) == ["mine.py"]
+    assert "File " not in drawing and drawing.endswith("'5ms'")
+    assert notebook.cells[-1].outputs[-1].text == "mine\n"
