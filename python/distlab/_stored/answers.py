@@ -1,7 +1,7 @@
 """Answers and guesses as earlier releases recorded them.
 
 An answer is an entry in the outputs of a notebook and in `.distlab/`; see `lesson/_record.py`. Entries of
-0.2.0 lack `id` and `edition`, and those of a guess up to 0.5.0 lack `question`.
+0.2.0 lack `id` and `edition`, and those of a guess up to 0.5.0 lack `guesses`.
 A saved guess is an entry of `predictions.json`. Those of 0.1.0 lack `options`.
 """
 
@@ -36,15 +36,18 @@ def select_edition(
     ]
 
 
+def list_guesses(entry: JsonObject) -> JsonObject:
+    """Return the guesses of an entry by the digests of their questions."""
+    guesses = entry.get("guesses")
+    return guesses if isinstance(guesses, dict) else {}
+
+
 def select_guess(entry: JsonObject, question: str) -> JsonObject | None:
     """Return the guess that an entry holds for the question with this digest, or None.
 
-    An entry without a digest can have a second guess at the same question, which does not count.
+    An entry without `guesses` names no question. It can have a second guess, which does not count.
     """
-    if "question" not in entry:
-        guess = entry["first"]
-    else:
-        guess = entry["last"] if entry["question"] == question else None
+    guess = list_guesses(entry).get(question) if "guesses" in entry else entry["first"]
     return guess if isinstance(guess, dict) else None
 
 

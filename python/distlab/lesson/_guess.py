@@ -96,10 +96,7 @@ class Poll:
 
     def resume(self, previous: Poll | None) -> None:
         """Keep the reader's guess if they have answered this question, in this kernel or an earlier one."""
-        question_attributes = ("question", "kind", "options", "number")
-        if previous is not None and all(
-            getattr(previous, name) == getattr(self, name) for name in question_attributes
-        ):
+        if previous is not None and previous.digest == self.digest:
             self.committed, self.is_restored = previous.committed, previous.is_restored
             self._take_over(previous)
         if self.committed is None and _page.attended():
@@ -108,8 +105,9 @@ class Poll:
 
     @property
     def digest(self) -> str:
-        """A text that changes with the question. The record stores it beside the answer."""
-        return str(_grade.secret(self.question, self.kind, self.number, self.unit, *sorted(self.options)))
+        """A text that changes with the question or its options. The record stores it beside the answer."""
+        options = itertools.chain.from_iterable(sorted(self.options.items()))
+        return str(_grade.secret(self.question, self.kind, self.number, self.unit, *options))
 
     def _read_recorded(self) -> _panel.Answer | None:
         """Return the recorded guess, if there is one that answers this question."""

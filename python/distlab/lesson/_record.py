@@ -275,16 +275,18 @@ class Record:
         if kernel is not None and _message_type(kernel.get_parent()) == "execute_request":
             self.place()
 
-    def add(self, answer: object, words: str, **more: str) -> None:
+    def add(self, answer: object, words: str, question: str = "") -> None:
         """Record an answer. The same answer twice in a row is one attempt, so that cells can run again.
 
-        `more` is stored beside the last answer.
+        A guess gives the digest of its `question`. The entry keeps the guess at each wording, because the
+        reader can undo an edit, and another notebook in the folder can still have the earlier wording.
         """
         if not is_on():
             return
         answer, (lesson, learner_name, task) = plain(answer), self.key
         first_attempt = {"id": uuid.uuid4().hex, "edition": self._number, "first": answer}
         entry: JsonObject = self.entry or first_attempt | {"attempts": 0, "opened": 0, "offered": 0}
+        more = {"guesses": answers.list_guesses(entry) | {question: answer}} if question else {}
         if not entry["attempts"] or entry["last"] != answer or not more.items() <= entry.items():
             identity = {"lesson": lesson, "task": task, "learner": learner_name, "version": _core.VERSION}
             last = {"last": answer, "words": words[:WORDS_MAX], "time": int(time.time())}
@@ -350,7 +352,9 @@ def of_guess(poll: Poll) -> Callable[[], None]:
     poll.record.place()
 
     def record_guess() -> None:
-        if (answer := poll.committed) and not poll.is_restored:
+        # The guess of an earlier release stays as it was recorded.
+        is_old = poll.is_restored and not answers.list_guesses(poll.record.entry or {})
+        if (answer := poll.committed) and not is_old:
             words = [words_of(poll.options[key]) for key in answer.get("choice", answer.get("order", ()))]
             if "low" in answer:
                 words.append(f"{float(answer['low'][0]):g} to {float(answer['high'][0]):g} {poll.unit}")

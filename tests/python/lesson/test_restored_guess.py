@@ -55,6 +55,9 @@ def test_a_changed_question_is_asked_anew(notebook):
         assert changed.committed is None
         changed.commit(choice)
         assert ask_in_a_new_kernel(question, **CHOICE).committed == {"choice": [choice]}
+    original = ask_in_a_new_kernel(**CHOICE)  # the edits are undone, or this is another copy
+    assert original.committed == {"choice": ["a"]} and original.record.line.startswith("Recorded: One")
+    assert ask_in_a_new_kernel(**CHOICE | {"outcomes": {"a": "Two", "b": "One"}}).committed is None
     notebook.has_reader = False  # as in an export, whose readers have not guessed
     assert ask_in_a_new_kernel("How?", **CHOICE).committed is None
 
