@@ -24,6 +24,7 @@ HIDDEN = re.compile(r"^(\w+ = )?lesson\.\w+\(", re.MULTILINE)
 CALLS = ("dl.run", "dl.sweep", "dl.setup", "dl.show", "dl.solve")
 ROW = "(row)"
 ENDS = (ast.Subscript, ast.Attribute, ast.comprehension)  # these take a dict apart
+LISTS = (ast.List, ast.ListComp)
 SEARCH = "lab.schedule_explorer"
 CALL_OPTION_MEANINGS = {
     "reps": "Number of runs at each point, each with its own random numbers.",
@@ -100,23 +101,38 @@ class Cell:
         self.nodes = list(ast.walk(ast.parse(source)))
         self._parents = {child: node for node in self.nodes for child in ast.iter_child_nodes(node)}
 
-    def find_place(self, node: ast.AST, followed: frozenset[str] = frozenset()) -> Place:
-        """Follow a dict, also through a variable of this cell, to the call that takes it."""
+    def _find_receiver(self, node: ast.AST) -> str:
+        """The variable that a statement assigns, or the function from which it returns; "" for others."""
+        if isinstance(node, ast.Return):
+            while node in self._parents and not isinstance(node, ast.FunctionDef):
+                node = self._parents[node]
+            return node.name if isinstance(node, ast.FunctionDef) else ""
+        return ast.unparse(node.targets[0]) if isinstance(node, ast.Assign) else ""
+
+    def find_place(self, node: ast.AST, tables: set[str], followed: frozenset[str] = frozenset()) -> Place:
+        """Follow a dict, also through a variable or function of this cell, to the call that takes it.
+
+        `tables` are the parameters that take rows. As the key of a `{...}`, they count like keywords.
+        """
         holder = None
         while (parent := self._parents.get(node)) and not isinstance(parent, ENDS):
-            if isinstance(parent, ast.Assign) and (name := ast.unparse(parent.targets[0])) not in followed:
+            if (name := self._find_receiver(parent)) and name not in followed:
                 uses = [use for use in self.nodes if isinstance(use, ast.Name) and use.id == name]
-                places = [self.find_place(use, followed | {name}) for use in uses]
+                places = [self.find_place(use, tables, followed | {name}) for use in uses]
                 return next((place for place in places if any(place)), Place(holder))
+            if isinstance(parent, ast.Dict):
+                for key, value in zip(parent.keys, parent.values, strict=True):
+                    if value is node and isinstance(key, ast.Constant) and key.value in tables:
+                        return Place(str(key.value))
             called = ast.unparse(parent.func) if isinstance(parent, ast.Call) else ""
             keyword = node.arg if isinstance(node, ast.keyword) else None
             if called in ("dl.fault", "dl.faults"):
                 return Place("faults")
-            if called == "dl.axis":  # its list holds settings
-                return Place()
-            if isinstance(parent, ast.Call) and (keyword or called in (*CALLS, "dl.search_schedules")):
+            if called == "dl.axis":  # its list holds no rows, but settings or values of a keyword
+                holder = None
+            elif isinstance(parent, ast.Call) and (keyword or called in (*CALLS, "dl.search_schedules")):
                 return Place(keyword, parent)
-            if called == "dl.table" or isinstance(parent, (ast.List, ast.ListComp)):
+            elif called == "dl.table" or called.endswith(".append") or isinstance(parent, LISTS):
                 holder = ROW
             node = parent
         return Place(holder)
@@ -166,7 +182,8 @@ class Explainer:
         if called in CALLS and call.args and inspect.isfunction(names.get(ast.unparse(call.args[0]))):
             yield from _explain(call, CALL_OPTION_MEANINGS, [])  # the model is the reader's own
         elif called == "dict":
-            yield from self._explain_dict(call, cell.find_place(call), names)
+            tables = {table for model in models for table in find(model)._settable_cells}
+            yield from self._explain_dict(call, cell.find_place(call, tables), names)
         elif called == "dl.fault":
             yield from _explain(call, FAULT_OPTION_MEANINGS, [])
         elif called == "dl.search_schedules":
