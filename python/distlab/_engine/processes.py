@@ -60,19 +60,18 @@ def must_start() -> bool:
 class Background:
     """Calls that run beside the cells of a notebook. They leave the user's code to workers if they can."""
 
-    has_run_here: bool = False  # whether some of that code had to run in this process
+    has_run_here: bool = False  # whether some of that code had to run here; then later calls try no workers
 
 
 background: contextvars.ContextVar[Background | None] = contextvars.ContextVar("background", default=None)
 
 
 @contextlib.contextmanager
-def in_background() -> Iterator[Background]:
+def in_background(calls: Background) -> Iterator[None]:
     """Mark the calls that this thread makes within the block. A browser has no background."""
-    calls = Background()
     before = background.set(None if browser.ACTIVE else calls)
     try:
-        yield calls
+        yield
     finally:
         background.reset(before)
 
@@ -272,6 +271,7 @@ class OptionalWorkers(Workers):
         # Workers know a registered model only if they import the script, which then needs a guard.
         self.is_refused = with_program or not has_cores or not may_start()
         self.background = background.get()
+        self.is_refused |= self.background is not None and self.background.has_run_here
         self.has_failed_here = False  # then failures in workers are believed
 
     def __exit__(self, kind: type[BaseException] | None, error: BaseException | None, _: object) -> None:

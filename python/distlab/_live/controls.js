@@ -1,7 +1,7 @@
 /* One control for each parameter of a model. A control's value is the text that the core parses. It returns
  * exactly the text that it was given until the reader edits it, so that no digits are lost. */
 
-import { fromBox, positions, rounded, safely, toBox, withUnit } from "./numbers.js";
+import { fromBox, plainNumber, positions, rounded, safely, toBox, withUnit } from "./numbers.js";
 import { numberOfCell } from "./topology.js";
 import { proseHtml } from "./views.js";
 
@@ -168,7 +168,8 @@ export class Control {
    */
   get text() {
     if (this.input.value === this.given.shown) return this.given.text;
-    const typed = this.input.value.trim().replace(/([;,(]?)\s*\n\s*/g, (_, end) => `${end || ";"} `);
+    const words = this.input.value.trim().replace(/([;,(]?)\s*\n\s*/g, (_, end) => `${end || ";"} `);
+    const typed = (takesNumber(this.field) && plainNumber(words)) || words;
     const { factor, text: defaultText } = this.field;
     if (this.field.usual && !typed) return defaultText;
     if (Number.isNaN(this.number(typed)) || factor === 1) return typed || "none";

@@ -1,6 +1,7 @@
 /* A panel as an anywidget. The kernel holds its state and simulates; the Python side is explore/widget.py. */
 
 import { askKernel, reconnectIfLate } from "../_stage/player/kernel.js";
+import { keyOfInputs } from "./current.js";
 import { entryOfFigure } from "./entry.js";
 import { Panel } from "./panel.js";
 import { theStage } from "./stage.js";
@@ -8,15 +9,20 @@ import { kernelRuns } from "./sweep_view.js";
 import { numbersHtml } from "./views.js";
 
 /** @import {WidgetModel} from "../_stage/player/kernel.js" */
+/** @import {Session} from "../_stage/player/session.js" */
+/** @import {Setting} from "./core.js" */
 /** @import {PanelRows, PanelState} from "./panel.js" */
 /** @typedef {WidgetModel<never>} PanelModel */
 /**
  * `turn` numbers the last change that the kernel has seen. `rows` is absent before its first answer.
+ * `since` has for each curve the number of the state that brought it, which requests for its runs carry.
  * @typedef {{state: PanelState & {turn: number}, error?: string, rows?: PanelRows, unused: string[],
- *   lengths: Record<string, string>, notes: string[], remark: string, code: string}} KernelAnswer
+ *   lengths: Record<string, string>, notes: string[], remark: string, code: string,
+ *   since: Record<string, number>}} KernelAnswer
  */
 
 const KERNEL_BUSY = "Waiting for the kernel. If it is not busy, run the cell again.";
+const CAN_RUN_AGAIN = /^Stopped\.$| changed after this was run\.$/;
 
 /**
  * Return the members of `now` that differ from those of `before`.
@@ -28,9 +34,29 @@ const changesOf = (now, before) => {
   return changes;
 };
 
+/**
+ * Return the kernel's code for a run, with the reader's changes to its scene.
+ * @type {(code: string, session: Session) => string}
+ */
+function withScene(code, session) {
+  const { clicks, chosen } = session.changes;
+  if (clicks.length + Object.keys(chosen).length === 0) return code;
+  const [imports, call] = code.split(/^(?=dl\.run\()/m);
+  const scene = session.python().split("\n").at(-1);
+  // The scene of a cluster starts from a variable.
+  const run = scene?.startsWith("run.") ? `run = ${call.replace(/\.show\(\)$/, "")}\n` : "";
+  return scene ? imports + run + scene : `${code}\n# This lacks your changes to the scene.`;
+}
+
 class KernelPanel extends Panel {
   turn = 0;
   waiting = 0;
+  /** @type {Record<string, number>} */
+  since = {};
+  /** @type {number | undefined} `since` of the run that plays in the view "Watch" */
+  watched;
+  /** What is wrong with the boxes, whose contents the kernel therefore lacks. */
+  mistake = "";
 
   /**
    * @param {HTMLElement} root
@@ -44,12 +70,22 @@ class KernelPanel extends Panel {
     this.load(entry ?? entryOfFigure(figure), this.answer().state);
     // The state that the kernel has, or will have once it receives the changes sent.
     this.known = this.state();
-    this.named("stop").addEventListener("click", () => {
-      if (!this.waiting) return;
-      this.tell("Stopped.", true);
-      model.send({ stop: true });
-    });
+    this.knownKey = keyOfInputs(this.inputs());
+    if (figure) this.status.after(this.named("stop"));
     this.follow();
+  }
+
+  stop() {
+    if (!("busy" in this.place.dataset)) return;
+    this.settle("Stopped.");
+    this.model.send({ stop: true });
+  }
+
+  /** @param {string} mistake */
+  refuse(mistake) {
+    this.mistake = mistake;
+    this.current.accept(keyOfInputs(this.inputs()));
+    this.say(mistake, true);
   }
 
   /** @returns {KernelAnswer} */
@@ -60,15 +96,16 @@ class KernelPanel extends Panel {
     return answer;
   }
 
-  /**
-   * Show a status from the kernel and cancel the timeout. With `isLast`, stop waiting for the kernel, and
-   * show a non-empty `text` as an error.
-   * @param {string} text
-   */
-  tell(text, isLast = false) {
+  /** @param {string} text what the kernel is doing */
+  tell(text) {
     clearTimeout(this.waiting);
-    this.waiting = isLast ? 0 : -1;
-    this.say(text, isLast && text !== "");
+    this.place.dataset.busy = "";
+    this.say(text);
+  }
+
+  /** @type {(text: string, isError?: boolean) => void} No message covers a mistake in the boxes. */
+  say(text, isError = false) {
+    super.say(this.mistake || text, isError || Boolean(this.mistake));
   }
 
   changed() {
@@ -77,19 +114,21 @@ class KernelPanel extends Panel {
     const changes = { ...changesOf(now, this.known), set: changesOf(now.set, this.known.set) };
     // Send the axis values only for a service's parameter. The kernel knows the ranges of all other axes.
     if (changes.x) changes.xs = this.axis.field.cell ? now.xs : undefined;
-    this.known = now;
+    Object.assign(this, { known: now, knownKey: keyOfInputs(this.inputs()), mistake: "" });
+    this.place.dataset.busy = "";
+    this.current.refresh();
     clearTimeout(this.waiting);
     this.waiting = setTimeout(() => this.say(KERNEL_BUSY), 2500);
     try {
       this.model.send({ turn: ++this.turn, changes: JSON.parse(JSON.stringify(changes)) });
     } catch {
-      this.tell("The kernel no longer has this output. Run the cell again.", true);
+      this.settle("The kernel no longer has this output. Run the cell again.");
     }
   }
 
   /** Show the kernel's state and its answer, unless the reader has changed something since. */
   async follow() {
-    const { state, error, rows, unused, lengths, notes, remark, code } = this.answer();
+    const { state, error, rows, unused, lengths, notes, remark, code, since } = this.answer();
     if (state.turn < this.turn) return;
     this.turn = state.turn;
     const set = changesOf(state.set, this.known.set);
@@ -98,23 +137,75 @@ class KernelPanel extends Panel {
     // Update the controls only if the kernel has changed a value, so that an open menu or a half-typed number
     // is not disturbed.
     if (Object.keys({ ...set, ...menus }).length > 0) {
+      this.mistake = "";
       this.apply({ ...state, set });
+      this.knownKey = keyOfInputs(this.inputs({ ...this.known.set, ...set }));
       this.known = { ...this.state(), set: state.set };
+      this.current.refresh();
     }
     super.changed();
-    if (!rows) return this.tell(error ?? "Simulating …", Boolean(error));
-    this.tell("", true);
+    if (!rows) return error ? this.settle(error) : this.tell("Simulating …");
+    this.since = since;
     this.codes[0].textContent = code;
     if (!this.entry.brief) this.hide(unused);
     this.showLengths(lengths);
-    if (this.view === "curve") return this.answered(this.showCurves(rows, state.set, remark));
     try {
-      if (this.view === "watch") await this.watch(this.setting(state.set));
+      let said = remark;
+      if (this.view === "curve") said = this.showCurves(rows, state.set, remark);
+      else if (this.view === "watch") await this.watchWithCode(this.setting(state.set), code);
       else this.showTable(numbersHtml(this.numberColumns(), rows.now[0], undefined, notes));
-      if (turn === this.turn) this.answered(remark);
+      if (turn !== this.turn || since !== this.since) return;
+      this.settle("");
+      this.answered(said);
     } catch (failure) {
-      if (turn === this.turn) this.say(/** @type {Error} */ (failure).message, true);
+      if (turn === this.turn) this.settle(/** @type {Error} */ (failure).message);
     }
+  }
+
+  /**
+   * End the wait with an answer to what the kernel knows: the view, or else this error.
+   * @param {string} error
+   */
+  settle(error) {
+    const { current, knownKey } = this;
+    // The chart has read its marker from a box. If the reader is typing there, no inputs give this view.
+    if (!this.mistake) current.accept(current.holds(knownKey) ? knownKey : "typing");
+    clearTimeout(this.waiting);
+    delete this.place.dataset.busy;
+    this.say(error, error !== "");
+    if (!CAN_RUN_AGAIN.test(error)) return;
+    const again = Object.assign(document.createElement("button"), { name: "again", textContent: "Run again" });
+    again.addEventListener("click", () => this.edited());
+    this.status.append(" ", again);
+  }
+
+  /** @type {Panel["points"]} */
+  points(curve, rows, texts, others) {
+    const since = this.since[curve];
+    const points = super.points(curve, rows, texts, others);
+    return points.map((point) => ({ ...point, run: point.run && { ...point.run, since } }));
+  }
+
+  /**
+   * Play a setting, unless it plays already. The code follows what the reader changes in the scene.
+   * @type {(setting: Setting, code: string) => Promise<void>}
+   */
+  async watchWithCode(setting, code) {
+    const { stage } = this;
+    const { now: since } = this.since;
+    if (!stage.player || this.watched !== since) {
+      const run = { id: "now", settings: {}, setting, curve: "now", point: 0, since };
+      const before = stage.player;
+      this.watched = undefined;
+      this.place.dataset.busy = "";
+      await stage.play(run, this.linked.runs);
+      if (stage.player === before || since !== this.since.now) return;
+      this.watched = since;
+    }
+    const { player } = stage;
+    if (!player || !("session" in player)) return;
+    player.onChange = () => this.codes[0].replaceChildren(withScene(code, player.session));
+    player.onChange();
   }
 }
 

@@ -1,8 +1,7 @@
 /* A panel that simulates with the page's core, and shows a preview while a slow answer is pending. */
 
-import { countClicksOnce } from "../_stage/player/input.js";
 import { Replaced, Stopped, sweepRequest, table } from "./core.js";
-import { Current, keyOfInputs } from "./current.js";
+import { keyOfInputs } from "./current.js";
 import { pythonCell } from "./literal.js";
 import { Panel } from "./panel.js";
 import { Preview, pointsOf, previewCurves, previewName } from "./preview.js";
@@ -41,33 +40,6 @@ export class PagePanel extends Panel {
     super(root, settingRuns(), place);
     this.core = core;
     this.preview = new Preview(second);
-    this.current = new Current(
-      this.place,
-      () => this.inputs(),
-      (isCurrent) => this.place.toggleAttribute("data-outdated", !isCurrent),
-    );
-    countClicksOnce(root);
-    this.named("stop").addEventListener("click", () => this.stop());
-    // A box reports no change if it has the text that it had when it got the focus.
-    this.place.addEventListener("focusout", (event) => this.catchUp(event, false));
-    this.place.addEventListener("keyup", (event) => event.key === "Enter" && this.catchUp(event, true));
-  }
-
-  /** Return all that the view depends on, as it is on screen. */
-  inputs() {
-    const menus = ["x", "y", "low", "high", "reps", "seed"].map((name) => this.named(name).value);
-    return [this.entry.name, this.view, this.texts(), this.kept, menus];
-  }
-
-  /**
-   * Simulate what the boxes hold, unless its answer is shown or on its way.
-   * @param {Event} event
-   * @param {boolean} retries whether an error, such as "Stopped.", counts as no answer
-   */
-  catchUp({ target }, retries) {
-    const isBox = target instanceof HTMLElement && target.matches("input, textarea");
-    const isAnswered = this.current.holds() && !(retries && this.status.matches(".dl-bad"));
-    if (isBox && !isAnswered && !this.working && this.current.key) this.edited();
   }
 
   /** End all that the page simulates for this panel. */

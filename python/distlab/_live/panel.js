@@ -1,8 +1,10 @@
 /* The controls of a model beside its curve, its numbers or its scene: the playground, `dl.explore` and the
  * sliders of lessons. A subclass simulates, with the core of the page or with a kernel. */
 
+import { countClicksOnce } from "../_stage/player/input.js";
 import { AxisMenu } from "./axis_menu.js";
 import { arrangeControls, controlsOf, hideUnused } from "./controls.js";
+import { Current } from "./current.js";
 import { findColumn } from "./entry.js";
 import { LinkedChart } from "./linked.js";
 import { readWhole, shown, withUnit } from "./numbers.js";
@@ -97,7 +99,37 @@ export class Panel {
     // figure.
     const figure = this.find(".pg-figure");
     new ResizeObserver(() => place.style.setProperty("--figure", `${figure.offsetHeight}px`)).observe(figure);
+    this.current = new Current(
+      this.place,
+      () => this.inputs(),
+      (isCurrent) => this.place.toggleAttribute("data-outdated", !isCurrent),
+    );
+    countClicksOnce(root);
+    this.named("stop").addEventListener("click", () => this.stop());
+    // A box reports no change if it has the text that it had when it got the focus.
+    this.place.addEventListener("focusout", (event) => this.catchUp(event, false));
+    this.place.addEventListener("keyup", (event) => event.key === "Enter" && this.catchUp(event, true));
   }
+
+  /** Return all that the view depends on, as it is on screen. */
+  inputs(texts = this.texts()) {
+    const menus = ["x", "y", "low", "high", "reps", "seed"].map((name) => this.named(name).value);
+    return [this.entry.name, this.view, texts, this.kept, menus];
+  }
+
+  /**
+   * Simulate what the boxes hold, unless its answer is shown or on its way.
+   * @param {Event} event
+   * @param {boolean} retries whether an error, such as "Stopped.", counts as no answer
+   */
+  catchUp({ target }, retries) {
+    const isBox = target instanceof HTMLElement && target.matches("input, textarea");
+    const isAnswered = this.current.holds() && !(retries && this.status.matches(".dl-bad"));
+    if (isBox && !isAnswered && !("busy" in this.place.dataset) && this.current.key) this.edited();
+  }
+
+  /** End what is being simulated. Subclasses know how. */
+  stop() {}
 
   /** @param {string} selector */
   find(selector) {

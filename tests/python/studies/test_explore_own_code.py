@@ -51,6 +51,12 @@ def noisy(load=1.0, size=1):
 
 def tied(load=1.0, size=1):
     return globals()["noisy"](load, size)
+
+LOG = []
+
+def logging(load=1.0, size=1):
+    LOG.append(size)
+    return noisy(load, size)
 """
 SMALL = {"load": (1, 5), "x": "load", "reps": 2, "points": 3, "threads": 1}
 GRAPH = {"error_probability": 0.5, "jobs": 100, "y": "goodput"}
@@ -143,12 +149,13 @@ def test_an_edit_is_named_and_a_new_definition_is_not_passed_off(cell):
                 read()
 
 
-@pytest.mark.parametrize("name", ["noisy", "tied"])
+@pytest.mark.parametrize("name", ["noisy", "tied", "logging"])
 def test_cells_keep_their_random_numbers_and_any_run_stops(cell, name, capsys):
-    """`tied` reads its globals by name, so no worker may run it."""
+    """No worker may run `tied`, which looks its helper up by name, or `logging`, which changes a list."""
     with exploring(cell, getattr(cell, name), size=[1, 2, 3, 4], **SMALL) as explorer:
         processes = set(explorer.result.array["process"][1:].flat)
-        assert (os.getpid() in processes) == ("No other process" in explorer.status.value) == (name == "tied")
+        is_here = name != "noisy"
+        assert (os.getpid() in processes) == ("No other process" in explorer.status.value) == is_here
         explorer.set(size=2)
         random.seed(7)
         np.random.seed(7)
@@ -169,3 +176,29 @@ def test_cells_keep_their_random_numbers_and_any_run_stops(cell, name, capsys):
         with pytest.raises(ValueError, match="ZeroDivisionError: my own mistake"):
             _ = explorer.set(size=4).result
         assert "about to fail" in capsys.readouterr().out
+
+
+def test_a_cell_pauses_a_function_that_shares_its_process(cell, monkeypatch):
+    hooks = {}
+    events = types.SimpleNamespace(register=hooks.__setitem__, unregister=lambda event, _: hooks.pop(event))
+    monkeypatch.setattr("distlab._base.front_end.shell", lambda: types.SimpleNamespace(events=events))
+    with exploring(cell, cell.tied, size=[1, 2], **SMALL) as explorer:
+        send(explorer, set={"size": "1"})
+        assert explorer.wait(60)
+        send(explorer, set={"size": "0"})
+        assert not explorer.wait(0.05)
+        hooks["pre_run_cell"]()
+        assert explorer.runs.idle
+        hooks["post_run_cell"]()
+        assert shown(explorer)["state"]["set"]["size"] == "0"
+    assert not hooks
+
+
+def test_the_code_imports_a_function_and_names_what_it_cannot_import(cell):
+    exec("from statistics import mean\ndef pick(how=None, n=1): return {'y': how([n, 3])}", vars(cell))
+    with exploring(cell, cell.pick, how=cell.mean, n=[1, 5], x="n") as explorer:
+        send(explorer)
+        code = shown(explorer)["code"]
+    assert "# First define your own pick." in code
+    exec(code.replace("dl.sweep", "now = dl.sweep"), pasted := {"pick": cell.pick})
+    assert pasted["now"].mean("y").tolist() == [2, 4]
