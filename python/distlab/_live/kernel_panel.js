@@ -174,7 +174,8 @@ class KernelPanel extends Panel {
     delete this.place.dataset.busy;
     this.say(error, error !== "");
     if (!CAN_RUN_AGAIN.test(error)) return;
-    const again = Object.assign(document.createElement("button"), { name: "again", textContent: "Run again" });
+    const again = Object.assign(document.createElement("button"), { name: "again" });
+    again.textContent = "Run again";
     again.addEventListener("click", () => this.edited());
     this.status.append(" ", again);
   }

@@ -228,7 +228,7 @@ def test_the_panel_gets_the_numbers_of_a_sweep_and_of_the_kept_one(explore):
     want = dl.sweep(e.model, arrival_rate=[80, 20], **{"db.workers": [1, 4]}, seed=5, **given)
     found = [[float(row[0]["mean"]) for row in shown["rows"][curve]] for curve in ("kept", "now")]
     assert found == want["db.utilisation"].tolist() and shown["state"]["turn"] == 7
-    exec(shown["code"], pasted := {})
+    exec(shown["code"], pasted := {})  # noqa: S102
     assert [pasted[curve]["db.utilisation"].tolist() for curve in ("kept", "now")] == found
     assert "arrival_rate" in moved(e, set={"arrival_rate": "fast"})["error"]
 

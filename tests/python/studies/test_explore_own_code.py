@@ -1,5 +1,6 @@
 """An explorer of the user's code shows one version of it, and runs it apart from the notebook's cells."""
 
+# ruff: noqa: S102 - the cells of a notebook, and the code that a widget shows
 import contextlib
 import json
 import os
@@ -59,12 +60,12 @@ def logging(load=1.0, size=1):
     return noisy(load, size)
 """
 SMALL = {"load": (1, 5), "x": "load", "reps": 2, "points": 3, "threads": 1}
-GRAPH = {"error_probability": 0.5, "jobs": 100, "y": "goodput"}
+GRAPH = {"error_probability": 0.5, "jobs": 100, "x": "arrival_rate", "y": "goodput"}
 # The call, the slider with its values, and the same as a plain sweep.
 KINDS = {
     "function": lambda cell: (cell.shop, "size", {"x": "load", "load": [1, 2], "y": "cost"}),
     "policy": lambda cell: (
-        "services.graph", "workers", GRAPH | {"x": "arrival_rate", "arrival_rate": [5, 9], "retry": cell.patient}
+        "services.graph", "workers", GRAPH | {"arrival_rate": [5, 9], "retry": cell.patient}
     ),
     "nodes": lambda cell: (cell.cluster, "size", {"x": "clients", "clients": [1, 2], "y": "latency_mean"}),
 }  # fmt: skip

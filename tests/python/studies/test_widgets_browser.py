@@ -3,6 +3,7 @@
 The fresh computations run in this process, from what the page's boxes hold.
 """
 
+# ruff: noqa: S102 - the cells of a notebook, and the code that a widget shows
 import random
 import shutil
 

@@ -184,23 +184,23 @@ class Sweeps:
         self._renewed: OwnModel | None = None  # the model of a function or cluster after an edit
         code = model.own_code if isinstance(model, OwnModel) else None
         self.edits = Edits(code.list_changed_by_runs() if code else frozenset())
-        self._watch_own_code(model)
+        self._monitor_own_code(model)
         self.unshown_edits: set[str] = set()  # those that it follows, but that no result on screen has yet
 
     def list_edits(self) -> list[str]:
         """Return the names of what has been edited since the last result was shown."""
         return sorted(self.unshown_edits.union(self.edits.find()))
 
-    def _watch_own_code(self, model: Model) -> None:
+    def _monitor_own_code(self, model: Model) -> None:
         if isinstance(model, OwnModel) and model.own_code:
             objects = (value for values in model.objects.values() for value in values.values())
-            self.edits.watch([model.own_code.reached, *objects])
+            self.edits.monitor([model.own_code.reached, *objects])
 
-    def _watch_policies(self, model: Model, params: dict[str, Any], axes: list[Axis]) -> None:
+    def _monitor_policies(self, model: Model, params: dict[str, Any], axes: list[Axis]) -> None:
         with contextlib.suppress(TypeError, ValueError, KeyError):  # the sweep reports the mistake
             plan = resolve(model, params, axes, check=False)
             policies, _ = policies_of(plan.model, plan.rows.reshape(-1), plan.pool)
-            self.edits.watch(policy.code for _, policy in policies or () if not policy.compiled)
+            self.edits.monitor(policy.code for _, policy in policies or () if not policy.compiled)
 
     def follow_edits(self, model: Model) -> list[str]:
         """Forget the sweeps of older code, and return the names of what has been edited."""
@@ -234,8 +234,8 @@ class Sweeps:
             params, axes = request._without_hidden().sweep_arguments
         model = self._renewed or request.model
         with notices.recording(silent=True):
-            self._watch_policies(model, params, axes)
-            self._watch_own_code(model)
+            self._monitor_policies(model, params, axes)
+            self._monitor_own_code(model)
             params |= {"reps": request.reps, "seed": request.seed, "threads": self._threads}
             result = sweep(model, *axes, errors="mask", progress=progress, token=token, **params)
         if len({failure["point"] for failure in result.failures}) == result.points:

@@ -48,7 +48,7 @@ class Edits:
     def __bool__(self) -> bool:
         return bool(self._known)
 
-    def watch(self, code: Iterable[object]) -> None:
+    def monitor(self, code: Iterable[object]) -> None:
         """Add these functions, classes and objects to the version, as they are now."""
         for part in code:
             if id(part) not in self._known and not isinstance(part, PLAIN):

@@ -93,7 +93,7 @@ class PanelWidget(Answering):
 
     def show(self, state: JsonObject, answer: Answer | None, error: str | None) -> None:
         """Move the panel's controls to this state, and give it the answer or the error."""
-        payload = _numbers(answer) if answer and error is None else {"error": error}
+        payload: JsonObject = _numbers(answer) if answer and error is None else {"error": error}
         with self.hold_sync():
             self.advance()
             if answer and error is None:
