@@ -548,7 +548,7 @@ export function legend(curves, extreme, bars = false, confidence = 95) {
   names.push(...remarks.filter(Boolean).map((text) => `<span class="dl-quiet">${text}</span>`));
   const measured = allPoints.filter((p) => !Number.isNaN(p.mean));
   const missing = allPoints.filter((p) => Number.isNaN(p.mean));
-  names.push(failureKey("○ not counted:", measured), failureKey("× no value:", missing));
+  names.push(failureKey("○ leaves out failures:", measured), failureKey("× no value:", missing));
   if (allPoints.some((p) => Number.isFinite(p.theory)))
     names.push(`<span><i class="dl-dashed"></i>closed form${merged ? " for one run" : ""}</span>`);
   return names.join("");

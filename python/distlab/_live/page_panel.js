@@ -213,9 +213,8 @@ export class PagePanel extends Panel {
   async show(setting) {
     const texts = this.texts();
     if (this.entry.brief) {
-      const remark = await this.curveView(setting, texts);
-      if (!this.outdated) this.showCode(forPython(setting, await this.survey(setting)));
-      return remark;
+      this.showCode(forPython(setting, await this.survey(setting)));
+      return this.curveView(setting, texts);
     }
     const own = await this.survey({ ...setting, x: undefined });
     const whole = setting.x ? await this.survey(setting) : own;

@@ -234,6 +234,15 @@ def test_the_python_of_every_view_gives_its_figures(sender, index, model):
         assert {name: run[name] for name in known} == pytest.approx(known, rel=1e-9)
 
 
+def test_the_python_lacks_a_setting_that_has_no_effect_on_the_page(opened):
+    """In Python, `mtu` would switch on the kind of cut that it belongs to."""
+    page = opened("links.partition_probe", {"mtu": "576", "timeout": "0.01"}, view="watch")
+    for _ in range(2):
+        shown = page.value(f"{PANEL}.player.session.scene.result.missed_cut")
+        assert run_pasted(page.code().partition(".show(")[0])["missed_cut"] == shown
+        page.crash()
+
+
 def test_a_chart_names_the_failures_as_a_plot_does(opened):
     """A server without waiting room loses a / (1 + a) of the jobs at the load a (Erlang B)."""
     page = opened(STATION, {"capacity": "1"}, **CURVE | {"xs": "0.1,3,300"})

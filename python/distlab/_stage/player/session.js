@@ -42,7 +42,7 @@ import { Scene } from "./scene.js";
  * @property {string} [seed]
  * @property {number} [rep]
  * @property {Record<string, string>} [literals] parameters as Python, without the faults
- * @property {Record<string, string>} [literalsWithClicks] the same once there are clicks, if they differ
+ * @property {Record<string, Texts>} [literalsByHarm] the same after a click, by "component harm"
  */
 /**
  * A reader's click. `harm` is the kind of fault, or "repair". If `inside` names a component, `node` and
@@ -234,12 +234,15 @@ export class Session {
 
   /** The Python that shows the same scene; empty if there is none. */
   python() {
-    const { call, literals, literalsWithClicks = literals } = this.payload;
+    const { call, literals, literalsByHarm } = this.payload;
     if (!call) return "";
     const faults = this.faults(this.changes);
+    const clicked = this.changes.clicks
+      .map(({ inside = "", harm }) => literalsByHarm?.[`${inside} ${harm}`])
+      .filter(Boolean);
     const parameters = Object.assign(
       {},
-      this.changes.clicks.length > 0 ? literalsWithClicks : literals,
+      ...(clicked.length > 0 ? clicked : [literals]),
       ...this.options(this.changes).map((option) => option.literals),
     );
     if (faults) parameters.faults = JSON.stringify(faults);

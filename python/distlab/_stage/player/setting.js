@@ -58,47 +58,43 @@ export async function warmUp(setting) {
 }
 
 /**
- * Return the core's survey of a setting to whose plan a fault of each of these kinds is added.
- * @type {(setting: RunSetting, plan: string | null, harms: [string, string][], nodePrefix?: string) =>
- *   Promise<import("../../_live/core.js").CoreAnswer>}
+ * Return the parameters of a call in Python that makes this run, or undefined if the core rejects it.
+ * @param {RunSetting} setting
+ * @param {string} [faults] a plan to assume instead of the setting's own
  */
-function surveyWith(setting, plan, harms, nodePrefix = "") {
-  const rows = harms.map(([name, row]) => {
-    const ends = `node=${nodePrefix}0${name === "cut" ? `, peer=${nodePrefix}1` : ""}`;
-    return `${row}, ${ends}, at=0, lasts=1ms, by_hand=true`;
-  });
-  const faults = [...(plan && plan !== "none" ? [plan] : []), ...rows].join("; ");
-  return askAboutRun("unused", { ...setting, set: { ...setting.set, ...(faults && { faults }) } }, 0, []);
+async function literalsOf(setting, faults) {
+  const asked = { ...setting, set: { ...setting.set, ...(faults && { faults }) } };
+  const survey = await askAboutRun("unused", asked, 0, []);
+  const texts = Object.entries(forPython({ ...setting, reps: 1 }, survey).set);
+  return survey.names ? Object.fromEntries(texts.map(([name, text]) => [name, asPython(text)])) : undefined;
 }
 
 /**
- * Return the design without the kinds of fault that the core rejects for this setting.
- * @type {(design: Design, setting: RunSetting, plan: string | null, nodePrefix: string) => Promise<Design>}
+ * Return the design without the kinds of fault that the core rejects for this setting. A fault can give a
+ * parameter an effect, so the payload gets the parameters for each accepted kind.
+ * @type {(design: Design, setting: RunSetting, payload: Opening, inside: string) => Promise<Design>}
  */
-async function withAcceptedFaults(design, setting, plan, nodePrefix) {
-  const accepted = Object.entries(design.harms ?? {}).map(async (harm) =>
-    (await surveyWith(setting, plan, [harm], nodePrefix)).names ? [harm] : [],
-  );
+async function withAcceptedFaults(design, setting, { faults: plan, literalsByHarm = {} }, inside) {
+  const before = plan && plan !== "none" ? `${plan}; ` : "";
+  const nodePrefix = inside && `${inside}.`;
+  const accepted = Object.entries(design.harms ?? {}).map(async ([name, row]) => {
+    const ends = `node=${nodePrefix}0${name === "cut" ? `, peer=${nodePrefix}1` : ""}`;
+    const literals = await literalsOf(setting, `${before}${row}, ${ends}, at=0, lasts=1ms, by_hand=true`);
+    if (literals) literalsByHarm[`${inside} ${name}`] = literals;
+    return literals ? [[name, row]] : [];
+  });
   return { ...design, harms: Object.fromEntries((await Promise.all(accepted)).flat()) };
 }
 
 /**
- * Return the Python call that reproduces a run, in the form that `ModelRun.about` writes. A click can give
- * a parameter an effect, so the call has other parameters once there are clicks.
- * @type {(setting: RunSetting, rep: number, payload: Opening) => Promise<Partial<Opening>>}
+ * Return the Python call that reproduces a run, in the form that `ModelRun.about` writes.
+ * @type {(setting: RunSetting, rep: number) => Promise<Partial<Opening>>}
  */
-async function pythonCallOf(setting, rep, { faults, design }) {
-  const { model, seed } = setting;
-  /** @param {[string, string][]} harms */
-  const literalsWith = async (harms) => {
-    const { set } = forPython({ ...setting, reps: 1 }, await surveyWith(setting, faults, harms));
-    return Object.fromEntries(Object.entries(set).map(([name, text]) => [name, asPython(text)]));
-  };
-  const first = `("${model}", seed=${seed}`;
+async function pythonCallOf(setting, rep) {
+  const first = `("${setting.model}", seed=${setting.seed}`;
   return {
     call: rep ? [`dl.sweep${first}`, `, reps=${rep + 1}).replay(0, ${rep})`] : [`dl.run${first}`, ")"],
-    literals: await literalsWith([]),
-    literalsWithClicks: await literalsWith(Object.entries(design.harms ?? {})),
+    literals: await literalsOf(setting),
   };
 }
 
@@ -118,8 +114,9 @@ export async function openSetting(setting, rep, { key, columns = [], window = nu
   /** @type {Opening} */
   const payload = {
     ...staging,
+    ...(key ? {} : await pythonCallOf(setting, rep)),
     ...{ title: model, topic: model, question: `A run of ${model}`, seed: String(seed), rep, faults, window },
-    ...{ lasts: null, slowed: [], controls: [], components: [], remark: "", open: "" },
+    ...{ lasts: null, slowed: [], controls: [], components: [], remark: "", open: "", literalsByHarm: {} },
     outcome: { params: {}, result: {} },
     rerun: { set, columns: [...wanted] },
   };
@@ -132,11 +129,10 @@ export async function openSetting(setting, rep, { key, columns = [], window = nu
     payload.design = { ...staging.design, ...staging.system };
     const name = String(fields.name);
     const part = await stagingOf(String(fields.model));
-    const design = part && (await withAcceptedFaults(part.design, setting, faults, `${name}.`));
+    const design = part && (await withAcceptedFaults(part.design, setting, payload, name));
     if (part && design) payload.components.push({ name, design, names: part.names });
   }
-  payload.design = await withAcceptedFaults(payload.design, setting, faults, "");
-  if (!key) Object.assign(payload, await pythonCallOf(setting, rep, payload));
+  payload.design = await withAcceptedFaults(payload.design, setting, payload, "");
   /** @type {Simulator} */
   const simulate = async (changed, part, open) =>
     part === window && !open && Object.keys(changed).length === 0
