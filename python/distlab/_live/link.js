@@ -5,9 +5,9 @@
 
 import { convertLinkText, LINK_STAMP, releaseOfLink, renameParameters } from "../_stored/links.js";
 
-const OWN = ["v", "model", "x", "xs", "y", "seed", "reps", "run", "at", "view", "task", "watch", "rank", "scene"];
+const OWN = "v model x xs y seed reps run at view task watch rank scene".split(" ");
 
-/** {model, x, xs: [numbers], y, seed, reps, run, at, view, set: {name: text}, kept, task, watch, rank, scene} as text. */
+/** A state as text: the members in OWN, of which xs is a list of numbers, and set and kept, {name: text}. */
 function toLink(state) {
   const out = new URLSearchParams({ v: LINK_STAMP, model: state.model });
   for (const name of OWN.slice(2)) {

@@ -171,8 +171,8 @@ class Playground extends PagePanel {
     this.inShell.textContent = isSweep ? " and in a shell" : "";
     codes[1].textContent = isSweep ? (kept ? [now, kept] : [now]).map(shellLine).join("\n") : "";
     if (isSweep) return super.showCode(now, kept);
-    if (view === "run")
-      codes[0].textContent = pythonCell(`${pythonLine(now)}.replay(0, ${run.rep}, trace=True).trace.diagram()`);
+    const replay = `${pythonLine(now)}.replay(0, ${run.rep}, trace=True)`;
+    if (view === "run") codes[0].textContent = pythonCell(`${replay}.trace.diagram()`);
   }
 
   /** The player that takes clicks: that of the view, or that of one point of the curve. */
