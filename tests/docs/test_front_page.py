@@ -402,8 +402,7 @@ def check(driver):
 
 def linked_curve(driver):
     """The means that the link to the playground asks for."""
-    address = driver.find_element("css selector", '.onward [href*="playground/"]').get_attribute("href")
-    state = dict(parse_qsl(address.partition("#")[2]))
+    state = dict(parse_qsl(driver.execute_script(PLAYER + "return card.onward.hash.slice(1)")))
     given = {name[1:]: text for name, text in state.items() if name.startswith(".")}
     given[state["x"]] = state["xs"].split(",")
     found = dl.sweep(state["model"], **given, reps=int(state["reps"]), seed=int(state["seed"]))

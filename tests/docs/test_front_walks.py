@@ -3,10 +3,10 @@
 import json
 
 import pytest
+from test_front_page import CARDS, LINKED, PLAYER, estimates, graded, site, visit, wait  # noqa: F401
 
 from accessibility import pretend
 from browsing import start_chromium
-from test_front_page import CARDS, LINKED, PLAYER, estimates, graded, site, visit, wait  # noqa: F401
 from walking import SEEDS, Hand, walk
 
 # ruff: noqa: F811 - the tests take the imported fixture
