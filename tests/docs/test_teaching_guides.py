@@ -47,7 +47,7 @@ def test_the_drills_print_what_the_page_shows(capsys):
 
 
 def test_the_further_lines_of_plain_c_fit_its_program():
-    program, warnings, setting, reading, difference, _ = c_blocks("plain_c.md")
+    program, warnings, setting, reading, difference = c_blocks("plain_c.md")
     for call, before in (("dlab_study_run", setting), ("dlab_study_close", reading + difference + warnings)):
         program = program.replace(call, before + call)
     said = output_of(program.replace("10:95:18", "10"))
@@ -60,7 +60,7 @@ def test_the_further_lines_of_plain_c_fit_its_program():
 
 
 def test_the_five_cores_pass_their_tests_in_plain_c():
-    assert output_of(c_blocks("plain_c.md")[-1]) == ""
+    assert output_of((DOCS.parent / "examples/test_each_core.c").read_text()) == ""
 
 
 def test_random_runs_also_break_the_naive_election():

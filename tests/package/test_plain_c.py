@@ -112,6 +112,7 @@ def test_the_examples_are_short_and_listed():
         "own_histogram",
         "own_policy",
         "search_schedules",
+        "test_each_core",
     }
     guide = (ROOT / "docs/reference/c_library.md").read_text()
     for name in EXAMPLES:
