@@ -11,6 +11,7 @@ from generate import markdown
 
 HEADING = "Libraries in virtual time"
 ANCHOR = "libraries-in-virtual-time"
+GSON = "com.google.code.gson:gson"  # only reads and writes the JSON of the harnesses in Java
 
 
 def _format_share(draw: JsonObject, which: str) -> str:
@@ -36,7 +37,8 @@ def describe_all() -> list[str]:
     paragraphs = [f"## {HEADING}"]
     for name in witness_scores.list_names():
         scores = witness_scores.read(name)
-        libraries = ", ".join(f"`{library}` {version}" for library, version in scores["libraries"].items())
+        tested = {library: version for library, version in scores["libraries"].items() if library != GSON}
+        libraries = ", ".join(f"`{library}` {version}" for library, version in tested.items())
         checked = f"the preset `{scores['preset']}`" if scores["preset"] else f"`{scores['model']}`"
         runs = f"{scores['reps']} {'replays' if scores.get('replays') else 'runs'}"
         scope = f"{scores['fresh']['scenarios']} scenarios of {runs}"
