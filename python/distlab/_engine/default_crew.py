@@ -60,6 +60,8 @@ class DefaultCrew(executor.Crew):
             last = self.cutter.take_last() if keeps_last else None
             with contextlib.suppress(_Refused):
                 super().run()
+                if self._workers.background:
+                    self._workers.background.pace = self.cutter.pace
                 if last is not None:
                     self._run_here(last)
         return self.blocks
@@ -153,7 +155,7 @@ class DefaultCrew(executor.Crew):
 
     def _start(self, gain: float) -> bool:
         """Start the workers, unless the code must stay here, or sending it would use up the `gain` in s."""
-        self._workers.is_refused = True
+        self._workers.is_refused, background = True, self._workers.background
         code = executor.list_user_code(self.job.model, self.job.policies)
         self._libraries = portable_code.examine(code)
         if self._libraries is None:
@@ -164,13 +166,16 @@ class DefaultCrew(executor.Crew):
             overhead = size / BYTES_PER_SECOND
             if overhead > OVERHEAD_MAX * gain:
                 return False
+            is_cold = not self._workers.is_warm()
             self._workers.start()
-            if self._workers.background:  # newer requests would otherwise end each pool before it is ready
+            if background and is_cold:  # newer requests would otherwise end each pool before it is ready
                 self._workers.submit(bool).result()
         except (code_transfer.CannotSend, OSError, RuntimeError):  # or the system has no semaphores
             return False
         self.cutter.least_seconds = max(executor.LEAST_SECONDS, overhead / OVERHEAD_MAX)
         self.cutter.most_seconds = max(executor.TASK_SECONDS, self.cutter.least_seconds)
+        if background and background.pace:
+            self.cutter.expect(background.pace)
         self._workers.is_refused = False
         return True
 

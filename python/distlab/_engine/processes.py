@@ -61,6 +61,7 @@ class Background:
     """Calls that run beside the cells of a notebook. They leave the user's code to workers if they can."""
 
     has_run_here: bool = False  # whether some of that code had to run here; then later calls try no workers
+    pace: float | None = None  # of the latest call in workers; see `executor.Cutter`
 
 
 background: contextvars.ContextVar[Background | None] = contextvars.ContextVar("background", default=None)

@@ -14,7 +14,7 @@ from typing import Generic, TypeVar
 from distlab._base import browser
 from distlab._core import Cancelled, Token
 
-DELAY = 0.12  # seconds without a newer request before one is run
+DELAY = 0.1  # seconds without a newer request before one is run
 
 Request = TypeVar("Request")
 
