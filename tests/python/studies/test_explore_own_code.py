@@ -5,7 +5,9 @@ import contextlib
 import json
 import os
 import random
+import signal
 import sys
+import threading
 import time
 import types
 
@@ -13,6 +15,7 @@ import numpy as np
 import pytest
 
 import distlab as dl
+from distlab._engine import executor, processes
 from walking import SEEDS
 
 pytest.importorskip("anywidget", reason="optional: needs anywidget")
@@ -94,6 +97,15 @@ def exploring(cell, model, **settings):
         assert explorer.wait(20)
 
 
+@pytest.fixture
+def hooks(monkeypatch):
+    """The functions that a notebook calls before and after each cell."""
+    hooks = {}
+    events = types.SimpleNamespace(register=hooks.__setitem__, unregister=lambda event, _: hooks.pop(event))
+    monkeypatch.setattr("distlab._base.front_end.shell", lambda: types.SimpleNamespace(events=events))
+    return hooks
+
+
 def send(explorer, **message):
     explorer.box._simulate(None, message if "stop" in message else {"turn": 1, "changes": message}, [])
 
@@ -150,13 +162,48 @@ def test_an_edit_is_named_and_a_new_definition_is_not_passed_off(cell):
                 read()
 
 
+@pytest.mark.parametrize(("kind", "name"), [("function", "shop"), ("policy", "patient"), ("nodes", "Echo")])
+def test_an_earlier_definition_is_dimmed_and_gets_no_code(cell, hooks, kind, name):
+    model, slider, given = KINDS[kind](cell)
+    with exploring(cell, model, **given, **{slider: [1, 2]}, reps=2, threads=1) as explorer:
+        send(explorer)
+        assert "dl.sweep" in shown(explorer)["code"]
+        exec("class Echo(dl.Node): pass" if kind == "nodes" else f"def {name}(): pass", vars(cell))
+        hooks["post_run_cell"]()
+        assert shown(explorer)["error"].startswith(f"{name} was defined again")
+        send(explorer, set={slider: "1"})
+        assert explorer.wait(60)
+        hooks["post_run_cell"]()
+        panel = shown(explorer)
+        assert "runs the earlier one" in panel["remark"] and panel["code"].startswith("# No code")
+
+
+def test_a_quick_function_takes_one_task_for_each_worker(cell, monkeypatch):
+    tasks, submit = [], processes.Workers.submit
+    monkeypatch.setattr(executor, "LEAST_SECONDS", 60)  # however busy the machine is
+    with exploring(cell, cell.shop, load=(1, 5), size=[1, 2], x="load", threads=2) as explorer:
+        first = explorer.result.mean("cost")
+        monkeypatch.setattr(processes.Workers, "submit", lambda *task: tasks.append(task) or submit(*task))
+        assert explorer.set(size=2).result.mean("cost") - first == pytest.approx(np.linspace(1, 5, 17))
+    assert len(tasks) == 2
+
+
+def test_an_interrupt_of_the_wait_stops_the_run(cell):
+    with exploring(cell, cell.noisy, size=[1, 3], **SMALL) as explorer:
+        send(explorer, set={"size": "1"})
+        threading.Timer(0.2, signal.pthread_kill, (threading.get_ident(), signal.SIGINT)).start()
+        with pytest.raises(KeyboardInterrupt):
+            _ = explorer.result
+        assert shown(explorer)["error"] == "Stopped."
+
+
 @pytest.mark.parametrize("name", ["noisy", "tied", "logging"])
 def test_cells_keep_their_random_numbers_and_any_run_stops(cell, name, capsys):
     """No worker may run `tied`, which looks its helper up by name, or `logging`, which changes a list."""
     with exploring(cell, getattr(cell, name), size=[1, 2, 3, 4], **SMALL) as explorer:
-        processes = set(explorer.result.array["process"][1:].flat)
+        pids = set(explorer.result.array["process"][1:].flat)
         is_here = name != "noisy"
-        assert (os.getpid() in processes) == ("No other process" in explorer.status.value) == is_here
+        assert (os.getpid() in pids) == ("No other process" in explorer.status.value) == is_here
         explorer.set(size=2)
         random.seed(7)
         np.random.seed(7)
@@ -171,7 +218,7 @@ def test_cells_keep_their_random_numbers_and_any_run_stops(cell, name, capsys):
             assert not explorer.wait(1.5) and explorer.box.progress.startswith("Simulating")
             send(explorer, **end)
             assert shown(explorer).get("error") == ("Stopped." if "stop" in end else None)
-        for process in processes - {os.getpid()}:
+        for process in pids - {os.getpid()}:
             with pytest.raises(ProcessLookupError):
                 os.kill(int(process), 0)
         with pytest.raises(ValueError, match="ZeroDivisionError: my own mistake"):
@@ -179,10 +226,7 @@ def test_cells_keep_their_random_numbers_and_any_run_stops(cell, name, capsys):
         assert "about to fail" in capsys.readouterr().out
 
 
-def test_a_cell_pauses_a_function_that_shares_its_process(cell, monkeypatch):
-    hooks = {}
-    events = types.SimpleNamespace(register=hooks.__setitem__, unregister=lambda event, _: hooks.pop(event))
-    monkeypatch.setattr("distlab._base.front_end.shell", lambda: types.SimpleNamespace(events=events))
+def test_a_cell_pauses_a_function_that_shares_its_process(cell, hooks):
     with exploring(cell, cell.tied, size=[1, 2], **SMALL) as explorer:
         send(explorer, set={"size": "1"})
         assert explorer.wait(60)

@@ -159,6 +159,7 @@ class Answer(NamedTuple):
     request: Request
     sweeps: dict[str, Sweep]
     remark: str
+    redefined: str = ""  # the sentence in the remark that says that the runs used an earlier definition
 
     def with_remark(self, sentence: str) -> Answer:
         """Return the answer with this sentence before its remark."""
@@ -167,6 +168,8 @@ class Answer(NamedTuple):
     @property
     def script(self) -> str:
         """The code that gives the same numbers in an empty kernel, with the kept curve."""
+        if self.redefined:
+            return "# No code is shown, because it would run the new definition."
         code = self.request.line(bool(self.sweeps["now"].failures))
         if "kept" in self.sweeps:
             kept = self.request.for_kept().line(bool(self.sweeps["kept"].failures))
