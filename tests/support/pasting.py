@@ -4,10 +4,9 @@ import ast
 from typing import Any
 
 
-def run_pasted(code: str) -> Any:
-    """Return the value of the code's last expression."""
+def run_pasted(code: str, **names: Any) -> Any:
+    """Return the value of the code's last expression. `names` are the reader's own definitions."""
     *statements, last = ast.parse(code).body
     assert isinstance(last, ast.Expr), "the code shows nothing"
-    names: dict[str, Any] = {}
     exec(compile(ast.Module(statements, []), "<pasted>", "exec"), names)  # noqa: S102 - our own code
     return eval(compile(ast.Expression(last.value), "<pasted>", "eval"), names)

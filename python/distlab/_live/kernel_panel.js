@@ -40,11 +40,11 @@ const changesOf = (now, before) => {
  */
 function withScene(code, session) {
   const { clicks, chosen } = session.changes;
-  if (clicks.length + Object.keys(chosen).length === 0) return code;
   const [imports, call] = code.split(/^(?=dl\.run\()/m);
+  if (!call || clicks.length + Object.keys(chosen).length === 0) return code;
   const scene = session.python().split("\n").at(-1);
-  // The scene of a cluster starts from a variable.
-  const run = scene?.startsWith("run.") ? `run = ${call.replace(/\.show\(\)$/, "")}\n` : "";
+  // The scene of a cluster has a placeholder for its run.
+  const run = scene?.startsWith("your_run.") ? `your_run = ${call.replace(/\.show\(\)$/, "")}\n` : "";
   return scene ? imports + run + scene : `${code}\n# This lacks your changes to the scene.`;
 }
 

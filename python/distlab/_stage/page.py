@@ -18,7 +18,7 @@ from distlab._inputs.distribution import Distribution
 from distlab._inputs.setup import names_own_model
 from distlab._markup import markup
 from distlab._pages import cores
-from distlab._pages.twin import name_of, to_type
+from distlab._pages.twin import to_type
 from distlab._stage import design as _design
 from distlab._stage import script
 from distlab._stage.source import ModelRun, Source, Window, faults_text, model_run
@@ -271,11 +271,8 @@ def to_break(source: Source, about: JsonObject, twin: str = "") -> str:
     if not harms or about["faults"] is None or "call" not in about or about["open"]:
         return ""
     (head, tail), (begin, end) = about["call"], about["window"]
-    # The code can refer to a cluster's run only through the notebook variable that holds it.
-    if hasattr(source, "run"):
-        if not (variable := name_of(source.run)):
-            return ""
-        head = variable + head.removeprefix("run")
+    if head.startswith("your_run."):  # no variable holds the cluster or its run
+        return ""
     fault = f"{next(iter(harms.values()))}, node=0, at={begin + (end - begin) / 3:.3g}s"
     faults = fault if about["faults"] in ("", "none") else f"{about['faults']}; {fault}"
     if isinstance(source, ModelRun) and not source.takes({"faults": faults}):

@@ -43,6 +43,7 @@ kernel.requestExecute({code: arguments[0]}).done.then((reply) => arguments[1](re
 PANEL = "document.querySelector('.dlab-live')?.panel"
 PLAYER = "document.querySelector('.distlab-scene:not([data-twin])')?.player"
 VIEW = "document.querySelector('.distlab-linked')?.view"
+MESSAGES = "[...{}.session.scene.recording.tables.messages.time]"
 READ_PANEL = f"""const panel = {PANEL};
 const curves = panel.charted?.spec.curves ?? [];
 return {{
@@ -94,11 +95,23 @@ def do(*moves):
         assert move(random.Random(0))
 
 
+def list_messages(code, **names):
+    return run_pasted(code, **names)._take.recording.tables["messages"]["time"].tolist()
+
+
 def read_messages(notebook, player):
     """The times of the messages in a player's scene, and in the scene that its line of Python makes."""
-    seen = notebook.value(f"[...{player}.session.scene.recording.tables.messages.time]")
-    scene = run_pasted(notebook.value(f"{player}.session.python()"))
-    return seen, scene._take.recording.tables["messages"]["time"].tolist()
+    seen = notebook.value(MESSAGES.format(player))
+    return seen, list_messages(notebook.value(f"{player}.session.python()"))
+
+
+def click_fault(notebook, player, time=None):
+    """Click a fault at this time or in the middle of a scene, and return the times of its messages."""
+    notebook.until(player)
+    notebook.value(f"{player}.transport.seek({time or f'{player}.session.scene.end / 2'})")
+    notebook.value(f"{player}.root.querySelector('.targets button').click()")
+    notebook.until(f"{player}.session.changes.clicks.length")
+    return notebook.value(MESSAGES.format(player))
 
 
 def test_enter_commits_stop_ends_and_an_edit_withdraws_the_curve(notebook):
@@ -124,6 +137,7 @@ def test_enter_commits_stop_ends_and_an_edit_withdraws_the_curve(notebook):
     assert means == [[200, 600, 1000], [300, 900, 1500]]
     notebook.execute("def shop(): pass")
     notebook.until(f"{PANEL}.status.textContent.startsWith('shop was defined again')")
+    assert not notebook.panel()["isCurrent"]
 
 
 def test_failures_are_marked_and_the_code_has_the_clicked_faults(notebook):
@@ -135,14 +149,32 @@ def test_failures_are_marked_and_the_code_has_the_clicked_faults(notebook):
     assert notebook.value(f"Boolean({PANEL}.find('path.dl-failed'))")
     assert "% of the requests fail" in notebook.value(f"{PANEL}.picture.textContent")
     do(hand.clicks("label:has([value=watch])"))
-    player = f"{PANEL}.stage.player"
-    notebook.until(player)
-    notebook.value(f"{player}.transport.seek({player}.session.scene.end / 2)")
-    notebook.value(f"{player}.root.querySelector('.targets button').click()")
-    notebook.until(f"{player}.session.changes.clicks.length")
+    seen = click_fault(notebook, f"{PANEL}.stage.player")
     code = notebook.panel()["code"]
-    seen, _ = read_messages(notebook, player)
-    assert "by_hand" in code and run_pasted(code)._take.recording.tables["messages"]["time"].tolist() == seen
+    assert "by_hand" in code and list_messages(code) == seen
+    assert read_messages(notebook, f"{PANEL}.stage.player") == (seen, seen)
+
+
+CLUSTER = """
+class Echo(dl.Node):
+    async def on_echo(self, message):
+        await self.sleep(0.001 * self.params.size)
+        self.reply(message, "echo_ok", echo=message["echo"])
+
+cluster = dl.Cluster([Echo], workload="echo", size=1, duration=0.2)
+"""
+
+
+def test_the_code_of_a_cluster_needs_only_the_cluster(notebook):
+    exec(CLUSTER, names := {"dl": dl})
+    cell = "dl.explore(cluster, size=(1, 5), reps=2, points=2).set(size=3, mode='Watch')"
+    notebook.show(CLUSTER + cell, f"{PANEL}?.root.dataset.ready")
+    seen = click_fault(notebook, f"{PANEL}.stage.player", 0.1)
+    assert list_messages(notebook.panel()["code"], cluster=names["cluster"]) == seen
+
+    notebook.show(CLUSTER + "run = cluster.run(size=5)\ncluster.run(seed=2).show()", PLAYER)
+    seen = click_fault(notebook, PLAYER, 0.1)
+    assert list_messages(notebook.value(f"{PLAYER}.session.python()"), cluster=names["cluster"]) == seen
 
 
 EXPLORERS = {
