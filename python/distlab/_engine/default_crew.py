@@ -36,7 +36,8 @@ MEASURABLE_SECONDS = 0.005  # in less, the fixed cost of a block would pass for 
 SLOW_SECONDS = 10.0  # a shorter first row may consist of imports and compilation
 BYTES_PER_SECOND = 1e8  # at which a task's code and data are sent and compared
 OVERHEAD_MAX = 0.1  # the share of a task that this may take
-GRACE_SECONDS = 0.15  # for the tasks of a cancelled call in the background, so that its workers can stay
+# A cancelled call in the background waits for its short tasks, two per lane, so that its workers can stay.
+BACKGROUND_TASK_SECONDS, GRACE_SECONDS = 0.1, 0.35
 
 # What warm workers would have saved in earlier calls. Many small sweeps, as in a study, are worth a start.
 _missed_seconds = 0.0
@@ -173,7 +174,8 @@ class DefaultCrew(executor.Crew):
         except (code_transfer.CannotSend, OSError, RuntimeError):  # or the system has no semaphores
             return False
         self.cutter.least_seconds = max(executor.LEAST_SECONDS, overhead / OVERHEAD_MAX)
-        self.cutter.most_seconds = max(executor.TASK_SECONDS, self.cutter.least_seconds)
+        most_seconds = BACKGROUND_TASK_SECONDS if background else executor.TASK_SECONDS
+        self.cutter.most_seconds = max(most_seconds, self.cutter.least_seconds)
         if background and background.pace:
             self.cutter.expect(background.pace)
         self._workers.is_refused = False

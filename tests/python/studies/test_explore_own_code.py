@@ -188,6 +188,13 @@ def test_a_quick_function_takes_one_task_for_each_worker(cell, monkeypatch):
     assert len(tasks) == 2
 
 
+def test_a_change_during_short_runs_keeps_the_workers(cell):
+    with exploring(cell, cell.noisy, size=[1, 2, 5], **SMALL | {"reps": 20}) as explorer:
+        first = explorer.result.array["process"][-1, -1]
+        assert not explorer.set(size=2).wait(0.3)
+        assert explorer.set(size=5).result.array["process"][-1, -1] == first
+
+
 def test_an_interrupt_of_the_wait_stops_the_run(cell):
     with exploring(cell, cell.noisy, size=[1, 3], **SMALL) as explorer:
         send(explorer, set={"size": "1"})
