@@ -24,6 +24,7 @@ def carry_out(nursery: Nursery, folder: Path, path: Path, name: str) -> str:
     return faults_of(nursery, folder, call, DISTLAB_PROCESSES="never")
 
 
+@pytest.mark.tier("ci")
 @pytest.mark.parametrize("name", CASES.values())
 def test_each_suggestion_has_a_function(name: str) -> None:
     assert not (found := list(suggested_edits.untested(PATHS[name]))), "\n".join(found)

@@ -2,7 +2,7 @@
 
     quick    `make test`
     ci       every run of CI
-    1 to 5   the parts of the slow tests; CI runs the one that tests/part.txt names
+    1 to 6   the parts of the slow tests; CI runs the one that tests/part.txt names
     whole    only `make test-whole`
 
 The mark `tier` decides where a test has it. Otherwise the recorded cost does, and a test that has not been
@@ -16,7 +16,7 @@ import pytest
 
 import costs
 
-PARTS = ("1", "2", "3", "4", "5")
+PARTS = ("1", "2", "3", "4", "5", "6")
 TIERS = ("quick", "ci", *PARTS, "whole")
 # Recorded processor seconds. Installing, building and collecting take the rest of the time of each command.
 BUDGETS = {"quick": 720, "ci": 1700, **dict.fromkeys(PARTS, 1600)}

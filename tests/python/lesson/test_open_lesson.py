@@ -51,7 +51,7 @@ def test_sliders_hide_only_what_the_lesson_expects(expected):
     subject = Subject("dl.queueing.station")
     request = Request(dl.queueing.station, params, None, 1, 1, None, {"view": "numbers"}, subject)
     _guarantees.expect({"model": [expected]})
-    remark = Sweeps(1).run_request(request)[1]
+    remark = Sweeps(request.model, 1).run_request(request)[1]
     assert ("steady state" in remark) == (expected == "caching.tier")
 
 
