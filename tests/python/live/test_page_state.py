@@ -222,7 +222,7 @@ def test_the_python_of_every_view_gives_its_figures(sender, index, model):
     if entry["trace"]:
         page.click("[name=view][value=run]")
         times = page.value(f"{PANEL}.seen.records.slice(0, 200).map(({{time}}) => time)")
-        assert run_pasted(page.code()).data()["time"]
+        assert bool(run_pasted(page.code()).data()["time"]) == bool(times)  # a search may find nothing
         assert run_pasted(page.code().removesuffix(".diagram()")).array["time"][:200].tolist() == times
     if scenes.has_scene(model):
         page.click("[name=view][value=watch]")
