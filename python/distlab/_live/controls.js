@@ -1,7 +1,7 @@
 /* One control for each parameter of a model. A control's value is the text that the core parses. It returns
  * exactly the text that it was given until the reader edits it, so that no digits are lost. */
 
-import { fromBox, plainNumber, positions, rounded, safely, toBox, withUnit } from "./numbers.js";
+import { fromBox, plainQuantity, positions, rounded, safely, toBox, withUnit } from "./numbers.js";
 import { numberOfCell } from "./topology.js";
 import { proseHtml } from "./views.js";
 
@@ -10,7 +10,7 @@ import { proseHtml } from "./views.js";
 const LETTERS_IN_A_BOX = 10;
 
 /** @type {(field: EntryField) => boolean} */
-const takesNumber = ({ kind, positions }) => !positions && (kind === "double" || kind === "int");
+export const takesNumber = ({ kind, positions }) => !positions && (kind === "double" || kind === "int");
 
 /** Counts sliders to give them unique ids, because the figures of a lesson may share parameter names. */
 let slidersMade = 0;
@@ -169,7 +169,7 @@ export class Control {
   get text() {
     if (this.input.value === this.given.shown) return this.given.text;
     const words = this.input.value.trim().replace(/([;,(]?)\s*\n\s*/g, (_, end) => `${end || ";"} `);
-    const typed = (takesNumber(this.field) && plainNumber(words)) || words;
+    const typed = takesNumber(this.field) ? plainQuantity(words) : words;
     const { factor, text: defaultText } = this.field;
     if (this.field.usual && !typed) return defaultText;
     if (Number.isNaN(this.number(typed)) || factor === 1) return typed || "none";

@@ -42,6 +42,25 @@ export function plainNumber(typed) {
 }
 
 /**
+ * Return a typed number with its unit, if it has one, as the core spells it: "0,5 s" is "0.5 s". Any other
+ * text is returned unchanged.
+ * @param {string} typed
+ */
+export const plainQuantity = (typed) =>
+  plainNumber(typed) ?? typed.replace(/^.*\d(?=\D+$)/, (number) => plainNumber(number) ?? number);
+
+/**
+ * Throw if a text begins with a number such as "1,500", whose comma has two readings.
+ * @type {(text: string, label: string) => void}
+ */
+export function refuseAmbiguous(text, label) {
+  const [number] = /^[+-]?[1-9]\d*,\d{3}(?![\d,.])/.exec(text) ?? [];
+  if (!number) return;
+  const [large, small] = ["", "."].map((mark) => Number(number.replace(",", mark)));
+  throw new Error(`${label}: “${number}” could mean ${large} or ${small}. Write it without a comma.`);
+}
+
+/**
  * Return the number in the text of an input box. Throws an error that names the box and the cause.
  * @param {string} typed
  * @param {string} label the name of the box, such as "Runs"
@@ -50,10 +69,7 @@ export function readNumber(typed, label) {
   const plain = plainNumber(typed);
   if (plain !== undefined) return Number(plain);
   const text = typed.trim();
-  if (/^[+-]?\d+,\d{3}$/.test(text)) {
-    const [large, small] = ["", "."].map((mark) => Number(text.replace(",", mark)));
-    throw new Error(`${label}: “${text}” could mean ${large} or ${small}. Write it without a comma.`);
-  }
+  refuseAmbiguous(text, label);
   throw new Error(`${label}: expected a number, got ${text ? `“${text}”` : "nothing"}.`);
 }
 

@@ -3,11 +3,11 @@
 
 import { countClicksOnce } from "../_stage/player/input.js";
 import { AxisMenu } from "./axis_menu.js";
-import { arrangeControls, controlsOf, hideUnused } from "./controls.js";
+import { arrangeControls, controlsOf, hideUnused, takesNumber } from "./controls.js";
 import { Current } from "./current.js";
 import { findColumn } from "./entry.js";
 import { LinkedChart } from "./linked.js";
-import { readWhole, shown, withUnit } from "./numbers.js";
+import { readWhole, refuseAmbiguous, shown, withUnit } from "./numbers.js";
 import { scaled } from "./results.js";
 import { StageView } from "./stage.js";
 import { partAxes, partColumns } from "./topology.js";
@@ -187,7 +187,7 @@ export class Panel {
     this.readBoxes();
   }
 
-  /** Take over the runs, the seed and the ends of the axis. Returns the first mistake in them, or "". */
+  /** Take over the runs, the seed and the ends of the axis. Returns the first mistake in a box, or "". */
   readBoxes() {
     try {
       const seed = this.named("seed").value.trim();
@@ -195,6 +195,8 @@ export class Panel {
       this.seed = /^[1-9]\d{15,}$/.test(seed) ? seed : readWhole(seed, "Seed", 0);
       if (this.view !== "watch") this.reps = readWhole(this.named("reps").value, "Runs", 1);
       if (this.view === "curve") this.axis.readEnds();
+      for (const { field, text } of this.controls.values())
+        if (takesNumber(field)) refuseAmbiguous(text, field.label);
       return "";
     } catch (error) {
       return /** @type {Error} */ (error).message;
