@@ -17,6 +17,15 @@ const ANSWERS_KEPT = 8;
 const CANCEL_OUTDATED_AFTER_MS = 700;
 export const NO_CORE = "This browser cannot run the core, which needs WebAssembly.";
 
+/**
+ * Return the message of a request's error. If the request was only replaced or stopped, throw that again.
+ * @param {unknown} error
+ */
+function messageOf(error) {
+  if (error instanceof Replaced || error instanceof Stopped) throw error;
+  return /** @type {Error} */ (error).message;
+}
+
 export class PagePanel extends Panel {
   /** @type {Map<string, CoreAnswer>} */
   answers = new Map();
@@ -40,6 +49,10 @@ export class PagePanel extends Panel {
     super(root, settingRuns(), place);
     this.core = core;
     this.preview = new Preview(second);
+    this.codeFold = /** @type {HTMLDetailsElement} */ (this.find(".pg-same"));
+    this.codeFold.addEventListener("toggle", () => {
+      if (this.entry.brief && this.codeFold.open && !this.codes[0].textContent) this.changed();
+    });
   }
 
   /** End all that the page simulates for this panel. */
@@ -213,7 +226,9 @@ export class PagePanel extends Panel {
   async show(setting) {
     const texts = this.texts();
     if (this.entry.brief) {
-      this.showCode(forPython(setting, await this.survey(setting)));
+      // The survey can take as long as a figure's sweep, so its code is written only while that is unfolded.
+      if (this.codeFold.open) this.showCode(forPython(setting, await this.survey(setting)));
+      else this.codes[0].textContent = "";
       return this.curveView(setting, texts);
     }
     const own = await this.survey({ ...setting, x: undefined });
@@ -260,12 +275,15 @@ export class PagePanel extends Panel {
     const kept = earlier && axis.forCore(earlier);
     /** @type {PanelRows} */
     const rows = { now: await sweep(axis.forCore(setting) ?? setting) };
-    if (kept) rows.kept = await sweep(kept);
+    try {
+      if (kept) rows.kept = await sweep(kept);
+    } catch (error) {
+      throw new Error(`The kept curve cannot be simulated: ${messageOf(error)}`);
+    }
     try {
       if (!this.entry.brief) rows.own = await sweep({ ...setting, x: undefined });
     } catch (error) {
-      if (error instanceof Replaced || error instanceof Stopped) throw error;
-      remark = `At this setting: ${/** @type {Error} */ (error).message}`;
+      remark = `At this setting: ${messageOf(error)}`;
     }
     if (this.outdated && (this.preview.isShown || !this.hasAxes(setting, y.name))) return "";
     const lacking = this.kept && !kept ? "The kept curve is not shown, because its services differ. " : "";

@@ -63,11 +63,10 @@ class Playground extends PagePanel {
       Object.fromEntries(await old.restoreSettings(state.model, Object.entries(given), "alone", points));
     const set = await restore(state.set);
     const kept = state.kept && (await restore(state.kept));
-    if (location.hash !== hash) return;
-    if (derivesLengths(state.release)) return this.open({ ...state, set, kept });
-    for (const axis of [{}, { x, xs: xs.map(String) }])
-      Object.assign(set, (await survey(state.model, Object.entries(set), axis))?.lengths);
-    if (location.hash === hash) this.open({ ...state, set });
+    if (!derivesLengths(state.release))
+      for (const axis of [{}, { x, xs: xs.map(String) }])
+        Object.assign(set, (await survey(state.model, Object.entries(set), axis))?.lengths);
+    if (location.hash === hash) this.open({ ...state, set, kept });
   }
 
   entryOf(name) {
@@ -253,14 +252,19 @@ class Playground extends PagePanel {
     this.linked.draw(markedChart(spec, graded ? missed.value : value, goal, graded));
   }
 
+  /** Copy the link, and return the words that say so. An error stays, because it marks the view as old. */
   async copy() {
-    const link = new URL(this.hash, location.href).href;
+    let words = new URL(this.hash, location.href).href;
     try {
-      await navigator.clipboard.writeText(link);
-      this.say("The link is in the clipboard.");
+      await navigator.clipboard.writeText(words);
+      words = "The link is in the clipboard.";
     } catch {
-      this.say(link);
+      // The reader can copy the link from the status line.
     }
+    const error = this.status.matches(".dl-bad") && this.status.firstChild;
+    if (error) this.status.replaceChildren(error, document.createElement("br"), words);
+    else this.say(words);
+    return words;
   }
 
   async made(task) {
@@ -268,10 +272,9 @@ class Playground extends PagePanel {
     this.arrange();
     const drawn = this.changed();
     this.find(".pg-task button").focus();
-    await this.copy();
-    const { textContent } = this.status;
+    const words = await this.copy();
     await drawn;
-    if (!this.status.textContent) this.say(textContent);
+    if (!this.status.textContent) this.say(words);
   }
 
   /** Grade the controls. After a miss, the chart shows that goal and the value that missed it. */

@@ -150,25 +150,48 @@ def test_a_verdict_and_a_curve_are_current_only_beside_their_inputs(opened):
 @pytest.mark.parametrize(
     ("box", "text", "words"),
     [
-        ("reps", "1,000", "Runs: “1,000” could mean 1000 or 1."),
-        ("reps", "0", "Runs: expected a whole number from 1"),
-        ("seed", "1,000", "Seed: “1,000” could mean"),
-        ("seed", "", "Seed: expected a number, got nothing"),
-        ("low", "", "From: expected a number"),
-        ("high", "5", "from a smaller to a larger"),
+        ("[name=reps]", "1,000", "Runs: “1,000” could mean 1000 or 1."),
+        ("[name=reps]", "0", "Runs: expected a whole number from 1"),
+        ("[name=seed]", "1,000", "Seed: “1,000” could mean"),
+        ("[name=seed]", "", "Seed: expected a number, got nothing"),
+        ("[name=low]", "", "From: expected a number"),
+        ("[name=high]", "5", "from a smaller to a larger"),
+        ("#dl-deadline", "1,500 ms", "Deadline: “1,500” could mean 1500 or 1.5."),
     ],
 )
 def test_a_mistake_in_a_box_stays_until_it_is_corrected(opened, box, text, words):
     page = opened(STATION, {"jobs": "300"}, **CURVE)
-    before = page.find(f"[name={box}]").get_property("value")
-    for selector, typed in [(f"[name={box}]", text), ("#dl-servers", "2")]:
+    before = page.find(box).get_property("value")
+    for selector, typed in [(box, text), ("#dl-servers", "2")]:
         page.type(selector, typed)
         page.rest()
         assert words in page.error()
-    page.type(f"[name={box}]", before)
+    page.type(box, before)
     page.rest()
     sweep = dl.sweep(STATION, jobs=300, servers=2, arrival_rate=[20, 50, 80], reps=2, seed=1)
     assert not page.error() and page.means() == [as_texts(sweep.mean("latency_p99"))]
+
+
+def test_a_number_before_a_unit_is_read_like_one_alone(opened):
+    page = opened(STATION, {"jobs": "300"}, **CURVE)
+    for typed, code in [("0,5 s", '"0.5 s"'), ("1 000ms", '"1000ms"'), ("0,500", "0.0005"), ("1e3", "1")]:
+        page.type("#dl-deadline", typed)
+        page.rest()
+        assert not page.error() and f"deadline={code}," in page.code()
+
+
+def test_an_error_outlasts_the_copying_of_the_link_and_names_a_kept_curve(opened):
+    page = opened(STATION, {"jobs": "300"}, **CURVE)
+    page.type("#dl-servers", "0")
+    page.rest()
+    for _ in range(2):
+        page.click("[name=link]")
+        page.until("document.querySelector('.pg-figure .dl-said br')")
+        assert page.error().count("servers = 0") == 1 and page.find(".pg-picture.dl-old")
+    page.click("[name=keep]")
+    page.type("#dl-servers", "2")
+    page.rest()
+    assert page.error().startswith("The kept curve cannot be simulated: servers = 0")
 
 
 def test_the_limit_of_a_task_is_never_misread(opened):
@@ -248,7 +271,9 @@ def test_a_chart_names_the_failures_as_a_plot_does(opened):
     """A server without waiting room loses a / (1 + a) of the jobs at the load a (Erlang B)."""
     page = opened(STATION, {"capacity": "1"}, **CURVE | {"xs": "0.1,3,300"})
     assert page.find("path.dl-failed").get_attribute("d").count("M") == 2
+    pretend(page.driver, 380, still=True)
     assert "up to 75 % of the jobs" in page.find(".dl-legend").text
+    assert "% of the jobs" in page.find(".pg-reading").text
 
 
 def test_a_double_click_keeps_the_curve(opened):
@@ -348,8 +373,12 @@ def test_a_walk_over_the_playground(opened, receiver, kind, seed):
 def test_a_walk_over_the_figure_of_a_lesson(sender, tmp_path, seed):
     page = sender.visit(figure_page(tmp_path / "figure.html", servers=[1, 2, 3], jobs=[200, 900, 40_000]))
     moves = [*[page.chooses("[type=range]")] * 3, page.clicks(".pg-chart circle, .dl-buttons button")]
+    moves += [page.clicks(".pg-same summary")] * 2
 
     def compute_fresh():
+        if not page.find(".pg-same").get_property("open"):
+            page.click(".pg-same summary")
+        page.until(f"{PANEL}.codes[0].textContent && {RESTS}")
         labels = page.value("[...document.querySelectorAll('.dl-control b')].map((one) => one.textContent)")
         servers, jobs = (int(re.sub(r"\D", "", label)) for label in labels)
         sweep = dl.sweep(STATION, arrival_rate=[20, 50, 80], servers=servers, jobs=jobs, reps=2, seed=1)
