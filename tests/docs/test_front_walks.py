@@ -3,10 +3,11 @@
 import json
 
 import pytest
-from test_front_page import CARDS, LINKED, PLAYER, estimates, graded, site, visit, wait  # noqa: F401
+from test_front_page import CARDS, LINKED, PLAYER, estimates, graded, leader, site, visit, wait  # noqa: F401
 
 from accessibility import pretend
 from browsing import start_chromium
+from pasting import run_pasted
 from walking import SEEDS, Hand, walk
 
 # ruff: noqa: F811 - the tests take the imported fixture
@@ -18,6 +19,20 @@ def receiver():
     with start_chromium() as browser:
         pretend(browser, still=True)
         yield browser
+
+
+def test_the_python_below_the_front_page_cluster_has_the_crash(site, driver):
+    pretend(driver, still=True)
+    visit(driver, site / "index.html")
+    leader(driver).click()
+    wait(driver, "return player.session.changes.clicks.length && !player.unanswered")
+    wait(driver, 'return player.$(".code summary")').click()
+    code = wait(driver, 'return player.$(".code code")').text
+    times = wait(driver, "return [...player.session.scene.recording.tables.states.time]")
+    pasted = run_pasted(code)._take.recording.tables["states"]["time"]
+    begin = wait(driver, "return player.session.scene.begin")
+    assert "kind=crash" in code
+    assert pasted[pasted >= begin].tolist() == [time for time in times if time >= begin]
 
 
 def test_the_check_of_an_answer_can_be_stopped(site, driver):
