@@ -178,6 +178,23 @@ def test_an_earlier_definition_is_dimmed_and_gets_no_code(cell, hooks, kind, nam
         assert "runs the earlier one" in panel["remark"] and panel["code"].startswith("# No code")
 
 
+def test_an_edit_just_before_the_answer_is_followed(cell, hooks, monkeypatch):
+    with exploring(cell, cell.shop, size=[1, 2], **SMALL) as explorer:
+        send(explorer)
+        shown(explorer)
+        publish = explorer._publish
+
+        def edit_and_publish(*arguments):
+            monkeypatch.setattr(explorer, "_publish", publish)
+            exec("FACTOR = 100", vars(cell))
+            hooks["post_run_cell"]()
+            publish(*arguments)
+
+        monkeypatch.setattr(explorer, "_publish", edit_and_publish)
+        send(explorer, set={"size": "1"})
+        assert float(shown(explorer)["rows"]["now"][0][0]["mean"]) >= 100
+
+
 def test_a_quick_function_takes_one_task_for_each_worker(cell, monkeypatch):
     tasks, submit = [], processes.Workers.submit
     monkeypatch.setattr(executor, "LEAST_SECONDS", 60)  # however busy the machine is
