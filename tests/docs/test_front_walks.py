@@ -11,7 +11,7 @@ from pasting import run_pasted
 from walking import SEEDS, Hand, walk
 
 # ruff: noqa: F811 - the tests take the imported fixture
-pytestmark = [pytest.mark.browser, pytest.mark.page_core, pytest.mark.tier(3)]
+pytestmark = [pytest.mark.browser, pytest.mark.page_core, pytest.mark.tier(5)]
 
 
 @pytest.fixture(scope="module")

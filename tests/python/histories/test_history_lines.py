@@ -81,6 +81,7 @@ CHECKS = {
 
 @pytest.mark.tier(1)
 @pytest.mark.parametrize("form", FORMS)
+@pytest.mark.tier(5)
 def test_a_conflict_names_the_lines_of_its_operations(tmp_path: Path, form: str) -> None:
     lines = write(tmp_path / "h", form, STALE)
     history = dl.read_history(tmp_path / "h")

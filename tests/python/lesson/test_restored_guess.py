@@ -26,6 +26,7 @@ def ask_in_a_new_kernel(question="What?", edition=1, **how):
     return OpenLesson("mine", edition).guess(question, **how)
 
 
+@pytest.mark.tier(5)
 def test_each_kind_comes_back_and_a_second_guess_is_refused(notebook):
     ends = {"low": 1, "high": 2.5}
     kinds = [

@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from selenium.webdriver.remote.webdriver import WebDriver
     from selenium.webdriver.remote.webelement import WebElement
 
-pytestmark = [pytest.mark.browser, pytest.mark.page_core, pytest.mark.tier(3)]
+pytestmark = [pytest.mark.browser, pytest.mark.page_core, pytest.mark.tier(5)]
 WRITES = "0 :invoke :write 1\n0 :ok :write 1\n0 :invoke :write 2\n0 :ok :write 2\n"
 GOOD = f"{WRITES}1 :invoke :read nil\n1 :ok :read 2\n"
 STALE = GOOD.replace(":read 2", ":read 1")

@@ -18,7 +18,7 @@ from walking import SEEDS, Hand, walk
 pytestmark = [
     pytest.mark.browser,
     pytest.mark.page_core,
-    pytest.mark.tier(3),
+    pytest.mark.tier(5),
     pytest.mark.filterwarnings("ignore::distlab.DistlabWarning"),
 ]
 MODELS = [model for model in dl.models() if model.built_in]

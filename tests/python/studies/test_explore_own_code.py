@@ -19,7 +19,7 @@ from distlab._engine import executor, processes
 from walking import SEEDS
 
 pytest.importorskip("anywidget", reason="optional: needs anywidget")
-pytestmark = pytest.mark.tier(3)
+pytestmark = pytest.mark.tier(5)
 
 CELL = """
 import os, random as module, time
