@@ -6,7 +6,10 @@
  * lack its value unless it has another field that never occurs beside a value, and so stands for it.
  *
  * Many writers of JSON omit every null. The reply to a read counts as such an event of unknown need if the
- * text shows that habit: no value is null, and other reads have their values. */
+ * text shows that habit: no value is null, and other reads have their values.
+ *
+ * A client may copy the nil of a read's call into its reply, and add the result under another name. That is
+ * suspected if every read returns nil, even after a write, and a field occurs only in those replies. */
 #include "engine/history/absent.h"
 
 #include <inttypes.h>
@@ -74,10 +77,16 @@ static bool is_misspelt_key(const char *name, size_t length)
 int dlab_absent_check(dlab_other_fields *others, const dlab_reader *reader, const dlab_history *history,
                       const dlab_history_event *event, bool has_value, bool has_key)
 {
-    const dlab_other_field here = { .line = event->line, .f = event->f, .type = event->type };
+    const dlab_other_field here = {
+        .line = event->line, .f = event->f, .type = event->type, .is_elsewhere = true
+    };
     need needed = need_of(event, has_key);
     others->has_null |= has_value && event->value.kind == DLAB_VALUE_NIL;
-    others->has_read_value |= has_value && needed == NEEDS_UNLESS_NULL;
+    const bool has_read_value = has_value && needed == NEEDS_UNLESS_NULL;
+    const bool reads_nil = has_read_value && event->value.kind == DLAB_VALUE_NIL;
+    others->has_read_value |= has_read_value;
+    others->has_something |= has_value && event->value.kind != DLAB_VALUE_NIL;
+    others->has_read_something |= has_read_value && !reads_nil;
     if (has_value) needed = NEEDS_NONE;
     if (needed == NEEDS_UNLESS_NULL) {
         needed = reader->notation == DLAB_NOTATION_JSON && !others->has_null ? MAY_NEED : NEEDS_VALUE;
@@ -104,6 +113,8 @@ int dlab_absent_check(dlab_other_fields *others, const dlab_reader *reader, cons
         if (code != DLAB_OK) return code;
         dlab_other_field *use = &others->uses.rows[id];
         if (has_value || (needed == NEEDS_NONE && event->type == DLAB_HISTORY_INVOKE)) use->is_context = true;
+        use->is_elsewhere |= !reads_nil;
+        if (reads_nil && others->has_something && use->nil_read_line == 0) use->nil_read_line = event->line;
         const bool is_list = dlab_reader_nodes(reader)[node->next].kind == DLAB_NODE_LIST;
         if (use->is_context || (is_transaction && !is_list)) continue;
         if (needed == MAY_NEED && use->line == 0) *use = here;
@@ -118,8 +129,13 @@ int dlab_absent_finish(const dlab_other_fields *others, const dlab_history *hist
 {
     for (uint32_t id = 0; id < others->uses.count; id++) {
         const dlab_other_field *use = &others->uses.rows[id];
-        if (use->line != 0 && !use->is_context)
-            return fail_without_value(history, use, dlab_texts_at(&others->names, id, NULL), err);
+        const char *name = dlab_texts_at(&others->names, id, NULL);
+        if (use->line != 0 && !use->is_context) return fail_without_value(history, use, name, err);
+        if (use->nil_read_line != 0 && !use->is_elsewhere && !others->has_read_something)
+            return dlab_fail(err, DLAB_EINVAL,
+                             "line %" PRId64 ": every read has the value nil, and only their replies have "
+                             "'%.40s'; if that is the result, call it 'value', and otherwise remove it",
+                             use->nil_read_line, name);
     }
     if (others->bare_read.line == 0 || (!others->has_null && others->has_read_value)) return DLAB_OK;
     return fail_without_value(history, &others->bare_read, NULL, err);

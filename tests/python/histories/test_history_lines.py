@@ -172,6 +172,18 @@ def test_a_read_of_nil_needs_no_value_in_json_that_omits_nulls(
         dl.History.from_jsonl(text)
 
 
+def test_a_result_beside_a_copied_nil_is_refused() -> None:
+    def read(events: list[Event]) -> dl.History:
+        return dl.History.from_jsonl("\n".join(map(json.dumps, events)))
+
+    events = [*STALE[:2], *operation(1, "read", NIL, NIL | {"result": 1})]
+    with pytest.raises(ValueError, match=r"line 4: every read has the value nil.*'result'"):
+        read(events)
+    everywhere = [event | {"result": 1} for event in events]
+    for lost_write in (everywhere, [*events, *operation(1, "read", NIL, ONE)]):
+        assert dl.check_linearizable(read(lost_write)).valid is False
+
+
 @pytest.mark.tier(1)
 def test_a_table_with_values_in_another_column_is_refused() -> None:
     pd = pytest.importorskip("pandas")
