@@ -73,13 +73,18 @@ def without_loop(find_tasks: Callable[[], Tasks | None]) -> Iterator[None]:
         asyncio._set_running_loop(outer_loop)
 
 
-@functools.lru_cache(maxsize=64)
 def find_async_handler(kind: type) -> str | None:
     """Return the name of a handler that is an ``async def``, or None if the class has none."""
     for name in dir(kind):
         if name.startswith("on_") and inspect.iscoroutinefunction(inspect.getattr_static(kind, name)):
             return name
     return getattr(kind, "_dl_async_handler", None)  # of a learner's class in another process
+
+
+@functools.lru_cache(maxsize=64)
+def has_async_handler(kind: type) -> bool:
+    """Whether `find_async_handler` finds one. It is cached, because every run asks."""
+    return find_async_handler(kind) is not None
 
 
 def make_error() -> ForeignWaitError:
