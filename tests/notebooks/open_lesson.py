@@ -132,9 +132,16 @@ def check_stage(path: str, names: Variables) -> list[str]:
     return [*faults, *stale(nbformat.read(path, 4), names["lesson"])]
 
 
+def helpers_of(numbers: Numbers) -> Variables:
+    """What a solution can use. `code_to_paste` has the blocks of Python in the lesson's prose."""
+    text = "\n\n".join(cell.source for cell in numbers.cells if cell.cell_type == "markdown")
+    blocks = re.findall(r"```python\n(.*?)```", text, re.DOTALL)
+    return {"check": check, "says": numbers.says, "code_to_paste": blocks}
+
+
 def _check_solution(file: Path, names: Variables, numbers: Numbers) -> list[str]:
     solution = file.read_text(encoding="utf-8")
-    scope: Variables = names | {"check": check, "says": numbers.says}
+    scope: Variables = names | helpers_of(numbers)
     exec(compile(solution, file, "exec"), scope)  # noqa: S102
     for name in (getattr(one.node, "name", "") for one in statements(solution)):
         if name == "numbers" or name.startswith(("check_", "claim_")):

@@ -24,7 +24,7 @@ from edits import EXPERIMENTS, _check_lines, _raise
 from lesson_names import code_of, needed, statements
 from lesson_numbers import Numbers
 from lesson_text import solution_of, wording
-from open_lesson import Variables
+from open_lesson import Variables, helpers_of
 
 # Code that a text shows as a setting, such as `workers=8`.
 SETTING = re.compile(r"`(\w+ ?=[^=`][^`]*)`")
@@ -213,8 +213,7 @@ def faults(path: str, lesson_id: str) -> list[str]:
     texts, reader = instructions(notebook.cells, functions), Reader(notebook.cells)
     copies = [*nbformat.read(path, 4).cells, _teaching_notes(Path(path), lesson_id)]
     numbers = Numbers(nbformat.v4.new_notebook(cells=copies))
-    blocks = re.findall(r"```python\n(.*?)```", _prose(notebook.cells), re.DOTALL)
-    scope: Variables = {"edited": reader.edited, "says": numbers.says, "dl": distlab, "code_to_paste": blocks}
+    scope: Variables = helpers_of(numbers) | {"edited": reader.edited, "dl": distlab}
     solution = [one.node for one in needed(functions, statements(file.read_text(encoding="utf-8")))]
     exec(compile(ast.Module(solution, []), file, "exec"), scope)  # noqa: S102
     found = []
