@@ -4,8 +4,10 @@ import os
 import re
 import sys
 import tomllib
+from pathlib import Path
 
 import pytest
+import distlab
 from test_package import ALONE, ROOT, run
 
 # The quick tests of tables, plots, worker processes and stored files, and all tests of confinement.
@@ -35,7 +37,8 @@ def with_old_libraries(tmp_path_factory):
     install = [sys.executable, "-m", "pip", "install", "-q", "--no-compile", "--target", folder]
     # A newer pyparsing warns about the names that the old matplotlib calls.
     run(*install, *lowest_versions(), "pyparsing<3.3", env=unpinned)
-    environment = ALONE | {"PYTHONPATH": os.pathsep.join([str(folder), str(ROOT / "python")])}
+    under_test = Path(distlab.__file__).parents[1]
+    environment = ALONE | {"PYTHONPATH": os.pathsep.join([str(folder), str(under_test)])}
     version = run(sys.executable, "-c", "import pandas; print(pandas.__version__)", env=environment)
     assert f"pandas=={version.strip()}" in lowest_versions()
     return environment
