@@ -7,8 +7,9 @@ import tomllib
 from pathlib import Path
 
 import pytest
-import distlab
 from test_package import ALONE, ROOT, run
+
+import distlab
 
 # The quick tests of tables, plots, worker processes and stored files, and all tests of confinement.
 CHOICES = (

@@ -9,7 +9,7 @@ typedef struct dlab_other_field {
     int64_t line;    /* of the first event in which it may stand for the value, or 0 */
     uint32_t f;      /* the function of that event */
     int32_t type;
-    int64_t nil_read_line; /* of the first reply that has it beside a nil read after a write, or 0 */
+    int64_t nil_read_line; /* of the first read of nil that has it and follows a write, or 0 */
     bool is_elsewhere;     /* it also occurs in another kind of event */
 } dlab_other_field;
 
@@ -18,8 +18,8 @@ typedef struct dlab_other_fields {
     DLAB_TYPED_ROWS(dlab_other_field) uses; /* by the id of the name */
     DLAB_TYPED_ROWS(uint32_t) nodes;        /* of the names in the current event */
     dlab_other_field bare_read;             /* the first reply to a read that leaves out its value */
-    bool has_null, has_read_value;          /* some event has the value nil; some reply to a read has one */
-    bool has_something, has_read_something; /* some event, or some reply to a read, has another value */
+    bool has_null, has_read_value;          /* some event has nil; some reply to a read has a value */
+    bool has_something, has_read_something; /* some event, some read has a value other than nil */
 } dlab_other_fields;
 
 /* Fail if the event, which the reader has just read, certainly lacks its value or misspells its key. */
