@@ -26,8 +26,8 @@ typedef struct dlab_other_fields {
 int dlab_absent_check(dlab_other_fields *others, const dlab_reader *reader, const dlab_history *history,
                       const dlab_history_event *event, bool has_value, bool has_key);
 
-/* After the last event: fail if some field has only occurred in place of a value or a nil, or if the reply to a read
- * lacks its value although the text does not omit nulls. */
+/* After the last event: fail if some field has only occurred in place of a value or beside a nil, or if the
+ * reply to a read lacks its value although the text does not omit nulls. */
 int dlab_absent_finish(const dlab_other_fields *others, const dlab_history *history, dlab_error *err);
 
 void dlab_other_fields_free(dlab_other_fields *others, dlab_memory *memory);
