@@ -8,7 +8,7 @@ from test_front_page import CARDS, LINKED, PLAYER, estimates, graded, leader, si
 from accessibility import pretend
 from browsing import start_chromium
 from pasting import run_pasted
-from walking import SEEDS, Hand, walk
+from walking import SEEDS, Hand, click_on, walk
 
 # ruff: noqa: F811 - the tests take the imported fixture
 pytestmark = [pytest.mark.browser, pytest.mark.page_core, pytest.mark.tier(5)]
@@ -37,10 +37,13 @@ def test_the_python_below_the_front_page_cluster_has_the_crash(site, driver):
 
 def test_the_check_of_an_answer_can_be_stopped(site, driver):
     visit(driver, site / "scenarios/ring.html")
-    driver.execute_script(PLAYER + "card.task.grading.reps = [9600]; card.form.requestSubmit()")
+    wait(driver, "return card.curves.holds()")
+    # These runs would take most of an hour, so they cannot end before the click.
+    endless = "card.task.sweep.set.keys = '1000000'; card.task.grading.reps = [500_000];"
+    driver.execute_script(PLAYER + endless + "card.form.requestSubmit()")
     button = driver.find_element("css selector", ".dl-button")
     assert button.text == "Stop"
-    button.click()
+    click_on(button)
     assert (button.text, driver.find_element("css selector", ".verdict").text) == (
         "Check my answer",
         "Stopped.",

@@ -27,6 +27,29 @@ APPROACH = """const [one] = arguments;
 one.scrollIntoView({block: "center", behavior: "instant"});
 const words = one.id || one.getAttribute("name") || one.ariaLabel || one.textContent.trim() || one.outerHTML;
 return words.slice(0, 50) + (one.type === "radio" ? ` ${one.value}` : "");"""
+CENTER = """const {left, right, top, bottom} = arguments[0].getClientRects()[0] ?? {};
+return left === undefined ? null : {
+  x: (Math.max(left, 0) + Math.min(right, innerWidth)) / 2,
+  y: (Math.max(top, 0) + Math.min(bottom, innerHeight)) / 2,
+};"""
+
+
+def click_on(element: "WebElement", *, twice: bool = False) -> None:
+    """Click in Chromium on the middle of an element, unless it has been hidden meanwhile.
+
+    The events carry their own count. ChromeDriver would count two clicks as a double click if they come
+    within 500 ms, which depends on the load of the machine.
+    """
+    driver = element.parent
+    driver.execute_script(APPROACH, element)
+    center = driver.execute_script(CENTER, element)
+    if center is None:
+        return
+    driver.execute_cdp_cmd("Input.dispatchMouseEvent", center | {"type": "mouseMoved"})
+    for count in (1, 2) if twice else (1,):
+        for kind in ("mousePressed", "mouseReleased"):
+            event = center | {"type": kind, "button": "left", "clickCount": count}
+            driver.execute_cdp_cmd("Input.dispatchMouseEvent", event)
 
 
 class Hand:
@@ -58,11 +81,9 @@ class Hand:
 
     def clicks(self, selector: str, *, twice: bool = False) -> Move:
         """A click, or a double click."""
-        from selenium.webdriver import ActionChains
 
         def click(element: "WebElement", _: random.Random) -> str:
-            mouse = ActionChains(self.driver, duration=0)
-            (mouse.double_click if twice else mouse.click)(element).perform()
+            click_on(element, twice=twice)
             return "double click" if twice else "click"
 
         return self.move(selector, click)

@@ -13,7 +13,7 @@ from browsing import start_chromium
 from distlab._live import catalogue, parts, playground, scenes
 from distlab._studies.explore.live import Live
 from pasting import run_pasted
-from walking import SEEDS, Hand, walk
+from walking import SEEDS, Hand, click_on, walk
 
 pytestmark = [
     pytest.mark.browser,
@@ -277,10 +277,8 @@ def test_a_chart_names_the_failures_as_a_plot_does(opened):
 
 
 def test_a_double_click_keeps_the_curve(opened):
-    from selenium.webdriver import ActionChains
-
     page = opened(STATION, {"jobs": "300"}, **CURVE)
-    ActionChains(page.driver, duration=0).double_click(page.find("[name=keep]")).perform()
+    click_on(page.find("[name=keep]"), twice=True)
     page.rest()
     assert len(page.means()) == 2
 
