@@ -4,6 +4,7 @@
 /** @type {WeakMap<Blob, number>} */
 const fileNumbers = new WeakMap();
 let filesSeen = 0;
+const KEY_OF_NO_INPUTS = "none";
 
 /**
  * Return a text that is equal for equal inputs. They are plain data, or files. Each choice of a file is a new
@@ -55,6 +56,15 @@ export class Current {
   accept(key) {
     this.key = key;
     this.refresh();
+  }
+
+  /**
+   * Like `accept`, for a view that also read the screen when it was drawn, as a chart does for its marker.
+   * If the reader was typing then, no inputs give this view, so it never counts as current.
+   * @param {string} key
+   */
+  acceptUnlessEdited(key) {
+    this.accept(this.holds(key) ? key : KEY_OF_NO_INPUTS);
   }
 
   /** Withdraw the result, and drop the results of all runs that have begun. */

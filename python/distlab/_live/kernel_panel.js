@@ -16,13 +16,12 @@ import { numbersHtml } from "./views.js";
 /**
  * `turn` numbers the last change that the kernel has seen. `rows` is absent before its first answer.
  * `since` has for each curve the number of the state that brought it, which requests for its runs carry.
- * @typedef {{state: PanelState & {turn: number}, error?: string, rows?: PanelRows, unused: string[],
- *   lengths: Record<string, string>, notes: string[], remark: string, code: string,
+ * @typedef {{state: PanelState & {turn: number}, error?: string, canRerun?: boolean, rows?: PanelRows,
+ *   unused: string[], lengths: Record<string, string>, notes: string[], remark: string, code: string,
  *   since: Record<string, number>}} KernelAnswer
  */
 
 const KERNEL_BUSY = "Waiting for the kernel. If it is not busy, run the cell again.";
-const CAN_RUN_AGAIN = /^Stopped\.$| changed after this was run\.$/;
 
 /**
  * Return the members of `now` that differ from those of `before`.
@@ -77,7 +76,7 @@ class KernelPanel extends Panel {
 
   stop() {
     if (!("busy" in this.place.dataset)) return;
-    this.settle("Stopped.");
+    this.settle("Stopped.", true);
     this.model.send({ stop: true });
   }
 
@@ -128,7 +127,7 @@ class KernelPanel extends Panel {
 
   /** Show the kernel's state and its answer, unless the reader has changed something since. */
   async follow() {
-    const { state, error, rows, unused, lengths, notes, remark, code, since } = this.answer();
+    const { state, error, canRerun, rows, unused, lengths, notes, remark, code, since } = this.answer();
     if (state.turn < this.turn) return;
     this.turn = state.turn;
     const set = changesOf(state.set, this.known.set);
@@ -144,7 +143,7 @@ class KernelPanel extends Panel {
       this.current.refresh();
     }
     super.changed();
-    if (!rows) return error ? this.settle(error) : this.tell("Simulating …");
+    if (!rows) return error ? this.settle(error, canRerun) : this.tell("Simulating …");
     this.since = since;
     this.codes[0].textContent = code;
     if (!this.entry.brief) this.hide(unused);
@@ -165,15 +164,14 @@ class KernelPanel extends Panel {
   /**
    * End the wait with an answer to what the kernel knows: the view, or else this error.
    * @param {string} error
+   * @param {boolean} canRerun whether running the same inputs again would end the error
    */
-  settle(error) {
-    const { current, knownKey } = this;
-    // The chart has read its marker from a box. If the reader is typing there, no inputs give this view.
-    if (!this.mistake) current.accept(current.holds(knownKey) ? knownKey : "typing");
+  settle(error, canRerun = false) {
+    if (!this.mistake) this.current.acceptUnlessEdited(this.knownKey);
     clearTimeout(this.waiting);
     delete this.place.dataset.busy;
     this.say(error, error !== "");
-    if (!CAN_RUN_AGAIN.test(error)) return;
+    if (!canRerun) return;
     const again = Object.assign(document.createElement("button"), { name: "again" });
     again.textContent = "Run again";
     again.addEventListener("click", () => this.edited());

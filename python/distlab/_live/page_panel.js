@@ -186,8 +186,7 @@ export class PagePanel extends Panel {
       clearTimeout(waiting);
       if (this.outdated || visit !== this.visit) continue;
       this.preview.end();
-      // The chart has read its marker from a box. If the reader is typing there, no inputs give this view.
-      this.current.accept(this.current.holds(key) ? key : "typing");
+      this.current.acceptUnlessEdited(key);
       if (answer.status === "fulfilled") this.answered(answer.value);
       else this.say(answer.reason.message, true);
     } while (this.outdated);

@@ -91,9 +91,15 @@ class PanelWidget(Answering):
         self._curves: dict[str, tuple[Sweep, int]] = {}  # on screen, each with the state that brought it
         self._view: tuple[Sweep, LinkedView] | None = None
 
-    def show(self, state: JsonObject, answer: Answer | None, error: str | None) -> None:
-        """Move the panel's controls to this state, and give it the answer or the error."""
-        payload: JsonObject = _numbers(answer) if answer and error is None else {"error": error}
+    def show(
+        self, state: JsonObject, answer: Answer | None, error: str | None, *, can_rerun: bool = False
+    ) -> None:
+        """Move the panel's controls to this state, and give it the answer or the error.
+
+        With `can_rerun`, the error comes with a button that runs the same state again.
+        """
+        failure: JsonObject = {"error": error, "canRerun": can_rerun}
+        payload = _numbers(answer) if answer and error is None else failure
         with self.hold_sync():
             self.advance()
             if answer and error is None:
