@@ -14,13 +14,13 @@ from distlab._drills import graphs, page, staging
 from distlab._drills.playbook_values import span
 from distlab._markup.markup import escape, prose, style
 from distlab._pages import twin
+from distlab._stage.clicks import Clicks
 
 if TYPE_CHECKING:
     from ipywidgets import Button, Dropdown, Widget
 
     from distlab._drills.drill import Drill
     from distlab._drills.playbook_values import Action
-    from distlab._stage.widget import Guard
 
 WAITS = (1, 3, 6)  # lengths of the wait buttons, in sampling intervals
 ROW = {"flex_flow": "row wrap"}  # rows wrap on narrow screens
@@ -102,14 +102,6 @@ class Typed:
         return "\n".join(filter(None, parts))
 
 
-def _make_guard() -> Guard | None:
-    if importlib.util.find_spec("anywidget") is None:
-        return None
-    from distlab._stage.widget import Guard
-
-    return Guard()
-
-
 class Console:
     """The widgets of a drill. They update after every move, whether it came from a button or from code."""
 
@@ -119,9 +111,9 @@ class Console:
         self.head, self.screen, self.status = tools.HTML(), tools.HTML(), tools.HTML()
         self.buttons: dict[str, Button] = {}
         self.targets: dict[str, Dropdown] = {}
-        self.guard = _make_guard()
+        self.clicks = Clicks(tools)
         rows = [self.status, self._waits(), *map(self._action, drill.actions.values()), *self._diagnosis()]
-        self.controls = tools.VBox([*rows, self.guard] if self.guard else rows)
+        self.controls = self.clicks.box(*rows)
         self.stage = tools.VBox().add_class("drill-stage")
         self.more = self._make_more_charts_checkbox()
         self.box = tools.VBox(
@@ -134,8 +126,7 @@ class Console:
     def _button(self, name: str, label: str, press: Callable[[], object], width: str, **look: str) -> Button:
         def pressed(_button: object) -> None:
             try:
-                if self.guard:
-                    self.guard.check()
+                self.clicks.check()
                 press()
             except ValueError as error:
                 self._tell(str(error).removesuffix("."))
@@ -260,5 +251,4 @@ class Console:
             self._shown = drill.diagnosis
             self.cause.value = drill.diagnosis[0]
             self.place.value = drill.diagnosis[1]
-        if self.guard:
-            self.guard.advance()
+        self.clicks.advance()
