@@ -229,7 +229,11 @@ def _parser() -> Parser:
     add("--nodes", "--node", "-n", action="append", metavar="NAMES", help="one node for each of these names")
     add("--time-limit", type=float, default=60.0, metavar="SECONDS", help="time with requests (default 60)")
     add("--rate", type=float, default=5.0, metavar="N", help="operations per second (default 5)")
-    add("--concurrency", metavar="N", help="number of clients; 2n means two for each node (default 1n)")
+    add(
+        "--concurrency",
+        metavar="N",
+        help="number of clients; 2n means two for each node (default 1n, or 2n for lin-kv)",
+    )
     add("--availability", metavar="FRACTION", help="fraction of operations that must succeed, or total")
     add(
         "--latency",

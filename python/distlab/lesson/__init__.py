@@ -8,7 +8,7 @@ A lesson shows its mechanism with `lesson.walk` and asks with `lesson.guess`. Th
 `lesson.drill(playbook, seed=...)` and ends with `lesson.checklist(playbook)`.
 
 Environment: DISTLAB_FAST=1 picks small sizes, DISTLAB_BOOK=1 makes pages for readers without a kernel,
-DISTLAB_LIVE=0 or 1 overrules the guess whether somebody is there, DISTLAB_LEARNER=name shuffles the options,
+DISTLAB_LIVE=1 or 0 states that a reader is or is not present, DISTLAB_LEARNER=name shuffles the options,
 DISTLAB_PREDICTIONS=off keeps no predictions.
 """
 

@@ -195,7 +195,10 @@ class ScheduleSearch(HasWarnings):
 
     @property
     def trace(self) -> Trace:
-        """The schedule as a trace: its text, causal order and diagram. Its times only order the steps."""
+        """The schedule as a trace: its text, causal order and diagram.
+
+        Its times only order the steps, except after a swarm, which simulates time.
+        """
         if self._rows is None:
             return StepTrace([(who, words) for _, who, words in self._steps], self.broken, model=self.target)
         return Trace(self._rows, _core.trace_schema(self.model) or {}, model=self.model, about=self._about())
