@@ -344,6 +344,12 @@ def test_a_scene_offers_only_the_harms_that_its_run_takes(model, given, refused)
             scene._answer({"faults": f"{harms[name]}, node=0, at=0.01, lasts=1"}, scene.window)
 
 
+def test_a_scene_offers_no_fault_that_would_have_no_effect():
+    idle, busy = (dl.run("queueing.fanout_latency", fanout=2, jobs=4, utilisation=u).show() for u in (0, 0.1))
+    assert not idle._payload()["design"]["harms"]
+    assert "crash" in busy._payload()["design"]["harms"]
+
+
 @pytest.mark.parametrize(
     ("model", "settings"),
     [
