@@ -6,10 +6,10 @@ A line does not count if it holds only a comment or a docstring. Blank lines out
 import ast
 from functools import cache
 
-from pygments.lexers import get_lexer_by_name
+from pygments.lexers import CLexer, CssLexer, JavascriptLexer, PythonLexer
 from pygments.token import Comment
 
-LANGUAGES = {".c": "c", ".h": "c", ".py": "python", ".js": "javascript", ".css": "css"}
+LEXERS = {".c": CLexer, ".h": CLexer, ".py": PythonLexer, ".js": JavascriptLexer, ".css": CssLexer}
 # Pygments also calls the directives of C comments, so its other kinds of comment count as code.
 COMMENTS = (Comment, Comment.Single, Comment.Multiline)
 DOCUMENTED_NODES = (ast.Module, ast.ClassDef, ast.FunctionDef, ast.AsyncFunctionDef)
@@ -20,7 +20,7 @@ def find_comment_lines(text: str, suffix: str) -> set[int]:
     with_comment: set[int] = set()
     with_code: set[int] = set()
     line_number = 1
-    for kind, token in get_lexer_by_name(LANGUAGES[suffix], stripnl=False).get_tokens(text):
+    for kind, token in LEXERS[suffix](stripnl=False).get_tokens(text):
         for number, part in enumerate(token.removesuffix("\n").split("\n"), line_number):
             if kind in COMMENTS:
                 with_comment.add(number)

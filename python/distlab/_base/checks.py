@@ -159,7 +159,9 @@ class Named(dict):
         return super().__contains__(name) or super().__contains__(alias)
 
     def get(self, name: str, default: Any = None) -> Any:
-        return self[name] if name in self else default  # noqa: SIM401
+        if name not in self:
+            return default
+        return self[name]
 
     def __reduce__(self) -> tuple[object, ...]:
         return Named, (self._what, dict(self), self._aliases)

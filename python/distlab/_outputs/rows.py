@@ -47,7 +47,9 @@ class Metrics(dict):
         return codes.Code.of(value, words, super().__getitem__(code)) if words else value
 
     def get(self, name, default=None):
-        return self[name] if name in self else default  # noqa: SIM401
+        if name not in self:
+            return default
+        return self[name]
 
     def __getattr__(self, name):
         if name.startswith("_") or name not in self:
