@@ -98,8 +98,15 @@ static uint64_t count_progress(const queue_run *q)
     return (uint64_t)(gone + q->count[DROPPED] + q->message_count - q->unanswered + q->out->latency.count);
 }
 
-/* A working queue can finish no message while one goes through all its deliveries, or all its sends. */
-static dlab_following_terms terms_of(const queue_run *q)
+/* Can events go on although no message ever ends? Consumers poll, or a message that always fails returns. */
+static bool can_spin(const dlab_queue_settings *p)
+{
+    const bool always_fails = p->poison > 0 || p->error_probability == 1;
+    return isfinite(p->idle_wait) || (always_fails && p->max_deliveries == 0 && !isfinite(p->retention));
+}
+
+/* In seconds. A working queue can finish no message while one goes through all its deliveries or sends. */
+static double longest_wait(const queue_run *q)
 {
     const dlab_queue_settings *p = q->p;
     const dlab_pool *pool = q->ctx->pool;
@@ -108,12 +115,19 @@ static dlab_following_terms terms_of(const queue_run *q)
         fmin(p->redelivery_delay * dlab_pow(p->redelivery_growth, deliveries), p->redelivery_delay_max);
     const double lock = isfinite(p->visibility_timeout) ? p->visibility_timeout : 0;
     const double trip = dlab_long_draw(&p->delay, pool) + dlab_long_draw(&p->fsync, pool);
-    const double per_delivery = dlab_long_draw(&p->service, pool) + lock + backoff + p->idle_wait + trip;
+    const double idle = isfinite(p->idle_wait) ? p->idle_wait : 0;
+    const double per_delivery = dlab_long_draw(&p->service, pool) + lock + backoff + idle + trip;
     double wait = deliveries * per_delivery + p->delivery_delay + p->stuck_time;
     if (isfinite(p->timeout)) wait += (double)p->retry.max_attempts * p->timeout;
     if (p->retry.max_attempts > 1) wait += dlab_long_draw(&p->retry.backoff, pool);
     if (q->last_to_redrive != NULL) wait += 1 / p->redrive_rate;
+    return wait + dlab_long_draw(&p->disconnect_after, pool);
+}
 
+static dlab_following_terms terms_of(const queue_run *q)
+{
+    const dlab_queue_settings *p = q->p;
+    const double wait = can_spin(p) ? longest_wait(q) : INFINITY;
     dlab_following_terms terms = dlab_terms_of(q->until, wait, p->heal_time);
     terms.faults_end_ns = q->restarted_at;
     if (p->dependency_outage > 0) { /* the last backoff can outlast the outage */

@@ -315,6 +315,14 @@ def test_messages_are_conserved_under_random_settings() -> None:
             assert made.waiting + made.delayed + made.in_flight == 0, params
 
 
+@pytest.mark.parametrize("failing", [{"poison": 1}, {"error_probability": 1}])
+def test_a_message_that_always_fails_is_followed_for_a_minute(failing: dict[str, float]) -> None:
+    # A delivery and the delay after it take 2 s. Following ends within a quarter of its limit of 60 s.
+    made = dl.run("messaging.queue", **ONE | failing | {"service": "constant(1s)"}, duration=10)
+    assert made.acknowledged == 0
+    assert (10 + 60) / 2 <= made.deliveries <= (10 + 75) / 2
+
+
 @pytest.mark.may_warn("overload")
 def test_tables_agree_with_the_metrics_and_change_nothing() -> None:
     params = {"crash_rate": 0.1, "heal_time": 0, "visibility_timeout": 0.3}
