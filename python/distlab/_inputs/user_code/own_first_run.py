@@ -133,7 +133,7 @@ def learn(model: OwnModel, rows: Iterable[Row], pairs: Iterable[Pair] | None) ->
         sentence = (
             f"{code.title} has a fixed seed, so it counts as a formula and gets no interval. To repeat it "
             f"with other numbers, give it a parameter `seed` and use that in its place"
-            f"{_list_seed_places(code)}"
+            f"{_format_seed_places(code)}"
         )
         warn(notices.about_own_code(code.title, sentence))
     definition = model.definition.copy()
@@ -248,7 +248,7 @@ def check_repetitions(job: Job, code: Function) -> None:
     if _has_fixed_seed(cast("OwnModel", job.model), code, pairs):
         raise FunctionError(
             f"{code.title} has a fixed seed, so all repetitions would be equal. Give it a parameter `seed` "
-            f"and use that in its place, or ask for one run with reps=1{_list_seed_places(code)}"
+            f"and use that in its place, or ask for one run with reps=1{_format_seed_places(code)}"
         )
 
 
@@ -295,12 +295,12 @@ def warn_of_reseeding(code: Function, first: Mapping[str, float], second: Mappin
     calls = " and ".join(f"{name}.seed" for name in reseeded)
     sentence = (
         f"{code.title} calls {calls}, so all repetitions draw the same numbers there. Remove that call, "
-        f"since distlab seeds each run{_list_seed_places(code)}"
+        f"since distlab seeds each run{_format_seed_places(code)}"
     )
     code.found = code.found._replace(seeded=())
     warn(notices.about_own_code(code.title, sentence))
 
 
-def _list_seed_places(code: Function) -> str:
+def _format_seed_places(code: Function) -> str:
     """Return the first places that may fix a seed, each on a line of its own, to end a message."""
     return "".join(f"\n  {place}" for place in code.found.seeded[:3])
