@@ -34,22 +34,28 @@ return left === undefined ? null : {
 };"""
 
 
-def click_on(element: "WebElement", *, twice: bool = False) -> None:
-    """Click in Chromium on the middle of an element, unless it has been hidden meanwhile.
+def click_at(driver: "WebDriver", point: dict[str, float], count: int = 1) -> None:
+    """Click in Chromium at the point's x and y. The second click of a double click has the count 2.
 
     The events carry their own count. ChromeDriver would count two clicks as a double click if they come
     within 500 ms, which depends on the load of the machine.
     """
+    for kind in ("mousePressed", "mouseReleased"):
+        event = point | {"type": kind, "button": "left", "clickCount": count}
+        driver.execute_cdp_cmd("Input.dispatchMouseEvent", event)
+
+
+def click_on(element: "WebElement", *, twice: bool = False) -> None:
+    """Click on the middle of an element, unless it has been hidden meanwhile."""
     driver = element.parent
     driver.execute_script(APPROACH, element)
     center = driver.execute_script(CENTER, element)
     if center is None:
         return
     driver.execute_cdp_cmd("Input.dispatchMouseEvent", center | {"type": "mouseMoved"})
-    for count in (1, 2) if twice else (1,):
-        for kind in ("mousePressed", "mouseReleased"):
-            event = center | {"type": kind, "button": "left", "clickCount": count}
-            driver.execute_cdp_cmd("Input.dispatchMouseEvent", event)
+    click_at(driver, center)
+    if twice:
+        click_at(driver, center, count=2)
 
 
 class Hand:

@@ -11,6 +11,7 @@ from jupyter_driving import until
 from page_review import wait_for_charts
 from pasting import run_pasted
 from staging import example
+from walking import click_at
 
 pytestmark = pytest.mark.browser
 with_core = pytest.mark.page_core
@@ -43,9 +44,7 @@ class Page:
             self.driver.execute_cdp_cmd("Input.dispatchTouchEvent", {"type": kind, "touchPoints": points})
 
     def click(self, k, count=1):
-        at = self.place(k) | {"button": "left", "clickCount": count}
-        for kind in ("mousePressed", "mouseReleased"):
-            self.driver.execute_cdp_cmd("Input.dispatchMouseEvent", at | {"type": kind})
+        click_at(self.driver, self.place(k), count)
 
     def playing(self):
         assert self.part(".dl-warning").text == ""
