@@ -43,7 +43,8 @@ def test_a_game_that_cannot_go_on_for_ever_ends():
 
 def test_buttons_play_the_game(game):
     tools = pytest.importorskip("ipywidgets", reason="optional: ipywidgets is not installed")
-    board, choices, again = game.build(tools, "").children[:3]
+    pytest.importorskip("anywidget", reason="optional: anywidget is not installed")
+    board, choices, again, _guard = game.build(tools, "").children
     assert "The processes say: 0 1 1" in board.value
     for words in (
         "process 0 receives report 1",
