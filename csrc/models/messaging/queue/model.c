@@ -157,7 +157,7 @@ static const dlab_when varying[] = {
 
 const dlab_model dlab_messaging_queue = {
     .name = "messaging.queue",
-    .results_version = 3,
+    .results_version = 4,
     .headline = "x=visibility_timeout:0.2:2 y=duplicated by=prefetch:1|3|10 arrival_rate=0 "
                 "initial_messages=500 reps=5",
     .essentials = "arrival_rate consumers service visibility_timeout ack prefetch",

@@ -98,11 +98,21 @@ static uint64_t count_progress(const queue_run *q)
     return (uint64_t)(gone + q->count[DROPPED] + q->message_count - q->unanswered + q->out->latency.count);
 }
 
-/* Can events go on although no message ever ends? Consumers poll, or a message that always fails returns. */
-static bool can_spin(const dlab_queue_settings *p)
+/* The deliveries within which a message ends, if it ever does: all but one in a million need no more. */
+static double most_deliveries(const dlab_queue_settings *p)
 {
-    const bool always_fails = p->poison > 0 || p->error_probability == 1;
-    return isfinite(p->idle_wait) || (always_fails && p->max_deliveries == 0 && !isfinite(p->retention));
+    if (p->max_deliveries > 0 && p->on_failure != QUEUE_NACKS) return (double)p->max_deliveries;
+    const double failure = 1 - (1 - p->error_probability) * (1 - p->loss) * (1 - p->ack_loss);
+    return failure > 0 && failure < 1 ? fmax(dlab_log(1e-6) / dlab_log(failure), 2) : 2;
+}
+
+/* Whether so many events without progress mean that they repeat for ever, as when consumers only poll or
+ * a message fails or loses its lock each time. */
+static bool is_spinning(const queue_run *q, uint64_t fruitless_events)
+{
+    const double events_for_any_run = 10000, events_per_delivery = 10;
+    const double open = (double)(backlog(q) + q->count[DELAYED] + q->count[LOCKED]);
+    return (double)fruitless_events > events_for_any_run + events_per_delivery * open * most_deliveries(q->p);
 }
 
 /* In seconds. A working queue can finish no message while one goes through all its deliveries or sends. */
@@ -110,7 +120,7 @@ static double longest_wait(const queue_run *q)
 {
     const dlab_queue_settings *p = q->p;
     const dlab_pool *pool = q->ctx->pool;
-    const double deliveries = p->max_deliveries > 0 ? (double)p->max_deliveries : 2;
+    const double deliveries = most_deliveries(p);
     const double backoff =
         fmin(p->redelivery_delay * dlab_pow(p->redelivery_growth, deliveries), p->redelivery_delay_max);
     const double lock = isfinite(p->visibility_timeout) ? p->visibility_timeout : 0;
@@ -120,14 +130,14 @@ static double longest_wait(const queue_run *q)
     double wait = deliveries * per_delivery + p->delivery_delay + p->stuck_time;
     if (isfinite(p->timeout)) wait += (double)p->retry.max_attempts * p->timeout;
     if (p->retry.max_attempts > 1) wait += dlab_long_draw(&p->retry.backoff, pool);
+    if (isfinite(p->retention)) wait += p->retention;
     if (q->last_to_redrive != NULL) wait += 1 / p->redrive_rate;
     return wait + dlab_long_draw(&p->disconnect_after, pool);
 }
 
-static dlab_following_terms terms_of(const queue_run *q)
+static dlab_following_terms terms_of(const queue_run *q, double wait)
 {
     const dlab_queue_settings *p = q->p;
-    const double wait = can_spin(p) ? longest_wait(q) : INFINITY;
     dlab_following_terms terms = dlab_terms_of(q->until, wait, p->heal_time);
     terms.faults_end_ns = q->restarted_at;
     if (p->dependency_outage > 0) { /* the last backoff can outlast the outage */
@@ -138,23 +148,35 @@ static dlab_following_terms terms_of(const queue_run *q)
     return terms;
 }
 
+/* Begin the next slice after the arrivals, or return false. Waiting costs nothing unless the run spins. */
+static bool follow(const queue_run *q, dlab_following *following, uint64_t *fruitless_events)
+{
+    const uint64_t progress = count_progress(q);
+    if (progress != following->progress) *fruitless_events = 0;
+    const double wait = is_spinning(q, *fruitless_events) ? longest_wait(q) : INFINITY;
+    if (following->until_ns == q->until) *following = dlab_following_begin(terms_of(q, INFINITY));
+    following->patience_ns = dlab_following_begin(terms_of(q, wait)).patience_ns;
+    return dlab_following_extend(following, 1, progress);
+}
+
 static int simulate(queue_run *q)
 {
     dlab_backlog_trend trend = { 0 };
     int64_t next_sample_ns =
         monitors_backlog(q) ? dlab_final_load_start(q->ctx, q->from, q->until) : INT64_MAX;
     dlab_following following = { .until_ns = q->until };
+    uint64_t fruitless_events = 0;
     while (q->ctx->err.code == DLAB_OK && !dlab_step(q->ctx, 1) && !finished(q)) {
         const int64_t before = now(q);
         dlab_event e;
         if (!dlab_next_inline(&q->scheduler, following.until_ns, &e)) {
-            if (following.until_ns == q->until) following = dlab_following_begin(terms_of(q));
-            if (!dlab_following_extend(&following, 1, count_progress(q))) break;
+            if (!follow(q, &following, &fruitless_events)) break;
             continue;
         }
         if (e.time > before) dlab_queue_count_time(q, before);
         if (e.time >= next_sample_ns) next_sample_ns = sample_backlog(q, &trend);
         step(q, &e);
+        fruitless_events++;
     }
     return q->ctx->err.code;
 }

@@ -315,12 +315,33 @@ def test_messages_are_conserved_under_random_settings() -> None:
             assert made.waiting + made.delayed + made.in_flight == 0, params
 
 
-@pytest.mark.parametrize("failing", [{"poison": 1}, {"error_probability": 1}])
-def test_a_message_that_always_fails_is_followed_for_a_minute(failing: dict[str, float]) -> None:
-    # A delivery and the delay after it take 2 s. Following ends within a quarter of its limit of 60 s.
+@pytest.mark.parametrize(
+    "failing",
+    [
+        {"poison": 1},
+        {"error_probability": 1},
+        {"poison": 1, "max_deliveries": 100_000, "on_failure": "nack"},
+        {"visibility_timeout": 0.5, "late_ack": False},
+    ],
+)
+def test_a_message_that_always_returns_is_not_followed_for_days(failing: dict) -> None:
     made = dl.run("messaging.queue", **ONE | failing | {"service": "constant(1s)"}, duration=10)
     assert made.acknowledged == 0
-    assert (10 + 60) / 2 <= made.deliveries <= (10 + 75) / 2
+    assert 60 < made.deliveries < 10_000
+
+
+@pytest.mark.parametrize(
+    "slow",
+    [
+        {"error_probability": 0.9, "on_failure": "silent", "visibility_timeout": 300},
+        {"initial_messages": 1000, "service": "constant(10s)"},
+    ],
+)
+def test_polling_consumers_are_followed_until_the_last_message_has_ended(slow: dict) -> None:
+    for seed in range(5):
+        settings = ONE | slow | {"idle_wait": 0.1}
+        made = dl.run("messaging.queue", **settings, duration=10, seed=seed)
+        assert made.acknowledged == settings["initial_messages"]
 
 
 @pytest.mark.may_warn("overload")
