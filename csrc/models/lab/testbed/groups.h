@@ -22,7 +22,7 @@ static inline uint32_t dlab_testbed_group_size(const dlab_testbed_params *params
 /* False if one group has all machines. */
 static inline bool dlab_testbed_is_sharded(const dlab_testbed_params *params)
 {
-    return params->shards > 1 || dlab_testbed_group_size(params) < params->nodes;
+    return params->shards > 1 || dlab_testbed_group_size(params) != params->nodes;
 }
 
 /* Is this the design of a user's own nodes? */

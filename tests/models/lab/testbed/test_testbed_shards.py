@@ -264,6 +264,7 @@ def test_a_thousand_groups_fit_the_default_budget(model):
     [
         ({"shards": 20, "keys": 10}, "each needs a key"),
         ({"shards": 2, "group_size": 4}, "only nodes = 3"),
+        ({"shards": 1, "group_size": 4}, "only nodes = 3"),
         ({"shards": 2, "faults": "kind=crash, node=3, at=1s"}, r"nodes are 0 \.\. 2"),
         ({"service": "1ms", "model": "replication.leader_follower_store(apply_time=1ms)"}, "not both"),
     ],
