@@ -24,7 +24,7 @@ int dlab_fleet_open(dlab_fleet *fleet, dlab_work_costs work, dlab_ctx *ctx)
         dlab_hardware *hardware = &fleet->hardware[machine];
         hardware->workers = dlab_alloc(ctx, work.workers, sizeof *hardware->workers);
         hardware->worker_count = work.workers;
-        dlab_stream(ctx, &hardware->work_rng, dlab_purpose_of("machines.work"), machine);
+        dlab_stream(ctx, &hardware->work_rng, dlab_purpose_of("sim.machines.work"), machine);
     }
     return ctx->err.code;
 }

@@ -198,6 +198,6 @@ const dlab_model dlab_lab_testbed = {
                          .what = "requests from this site fail" },
                        { .times = "latency", .table = "shards", .what = "requests to this shard fail" }),
     .varying = DLAB_WHENS(DLAB_WHEN_NEVER("failure_timeout heartbeat_interval retry_timeout copies")),
-    .results_version = 2,
+    .results_version = 3,
     .load = { .rates = "arrival_rate", .when = "not clients" },
 };
