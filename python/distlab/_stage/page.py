@@ -234,7 +234,7 @@ def with_rerun(about: JsonObject, source: Source) -> JsonObject:
 def document(about: JsonObject) -> str:
     """Return a standalone page that plays a scene. It embeds the core if the payload has `rerun`."""
     core = core_elements() if "rerun" in about else ""
-    data = f'<script type="application/json" id="scene">{embedded(about)}</script>'
+    data = f'<script type="text/plain" id="scene">{packed(about)}</script>'
     code = self_extracting(f"{script.bundle('page')}\nopenPage({player_style()});")
     fallback = f"<noscript>{markup.escape(about['question'])} This page needs JavaScript.</noscript>"
     return markup.document(

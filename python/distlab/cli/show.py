@@ -18,7 +18,7 @@ from distlab._stage.show import show
 from distlab.cli import options
 from distlab.cli.terminal import EXIT_DONE, PROG, Mistake, Parser
 
-SCENE_MARK = '<script type="application/json" id="scene">'
+SCENE_MARK = '<script type="[a-z/]+" id="scene">'
 
 
 def _parser(model: Model | None) -> Parser:

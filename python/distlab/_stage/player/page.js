@@ -2,6 +2,7 @@
 
 import { followLink, toLink } from "./link.js";
 import { mount } from "./mount.js";
+import { unpacked } from "./packed.js";
 import { pageSimulator } from "./simulator.js";
 import { escapeXml } from "./svg.js";
 import { prefersStill, READING } from "./transport.js";
@@ -28,7 +29,7 @@ export async function keepInAddress(player, onChange) {
 export async function openPage(css) {
   const host = /** @type {HTMLElement} */ (document.querySelector("main"));
   /** @type {Payload} */
-  const payload = JSON.parse(document.getElementById("scene")?.textContent ?? "");
+  const payload = await unpacked(document.getElementById("scene")?.textContent ?? "");
   const simulate = pageSimulator(payload);
   const before =
     `<nav><b>distlab</b> / ${escapeXml(payload.topic)}</nav><h1>${escapeXml(payload.question)}</h1>` +
