@@ -68,6 +68,12 @@ def server(browser, folder):
         yield address
 
 
+@pytest.fixture(autouse=True)
+def no_earlier_guesses(folder):
+    """A lesson takes up the guesses that were made in its folder, also those of another test."""
+    shutil.rmtree(folder / ".distlab", ignore_errors=True)
+
+
 def run_all(driver, address, name, is_late=False):
     opened_alone(driver, address, name)
     if is_late:
