@@ -135,7 +135,7 @@ def mentioned(
             todo += [base for base in item.__bases__ if issubclass(base, Node) and base is not Node]
         elif isinstance(item, (property, staticmethod, classmethod)):
             todo.append(item.fget if isinstance(item, property) else item.__func__)
-        elif isinstance(item, FunctionType):
+        elif type(item) is FunctionType:  # isinstance also accepts the proxy of a learner's function
             function_words = function_source.list_words(item.__code__)
             words |= select(item.__code__) if select else function_words
             used = [item.__globals__.get(word) for word in function_words]
