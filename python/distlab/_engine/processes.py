@@ -31,6 +31,7 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 CHOICE = "DISTLAB_PROCESSES"  # an environment variable: "never" or "always" overrules the measured time
 IDLE_SECONDS = 300  # then a worker ends
+RELEASE_SECONDS = 0.5  # the longest wait for a killed pool to release its semaphores
 WINDOWS_WORKERS_MAX = 60  # the limit of loky
 THREAD_LIMITS = ("OMP", "OPENBLAS", "MKL", "BLIS", "NUMBA", "NUMEXPR")  # each reads NAME_NUM_THREADS
 
@@ -170,7 +171,12 @@ class _Pool:
 
     def kill(self) -> None:
         """End the workers and the programs that they have started, without waiting for their tasks."""
+        # loky does not wait for the thread that sends the tasks, which holds three semaphores.
+        # If the program exits before that thread has ended, Python can report them as leaked.
+        feeder = getattr(self.executor._call_queue, "_thread", None)
         self.executor.shutdown(kill_workers=True)
+        if feeder is not None:
+            feeder.join(RELEASE_SECONDS)
 
 
 _idle: list[_Pool] = []  # the pool that no call has borrowed
