@@ -336,7 +336,8 @@ def seconds(name: str, value: object) -> float:
             return float(_core.quantity(value, "s"))
     if isinstance(value, bool) or not isinstance(value, numbers.Real):
         raise TypeError(f'{name} must be a time in seconds or with a unit such as "1.5s", not {short(value)}')
-    return float(value)
+    with naming(name):
+        return float(value)
 
 
 def check_window(window: object, name: str = "window") -> tuple[float, float]:
