@@ -79,6 +79,8 @@ ROWS = [
     Row("leaderless_quorum_kv:KEYS_RECOUNTED_MAX", QUORUM, "keys", f"{TRAFFIC} divergent_keys", REPAIR),
     Row("sim:SPARSE_ABOVE", QUORUM, "clients", f"{TRAFFIC} latency_mean", STORE | {"nodes": 3},
         lambda n: n - 3),
+    Row("sim:SHARED_SPARSE_ABOVE", "lab.testbed", "connections", "throughput latency_mean",
+        {"model": QUORUM, "shards": 2, "arrival_rate": 200, "duration": 3, "warmup": 0.5}, lambda n: n - 3),
     Row("distlab:DLAB_LINK_TABLE_NODES_MAX", SITES, "clients", TRAFFIC, LEADERS, lambda n: n - 3),
     Row("distlab:DLAB_LATE_WRITER", QUORUM, "clients", f"{TRAFFIC} latency_mean",
         STORE | {"client_pace": 2000, "check_history": True}, lambda n: n - 1),

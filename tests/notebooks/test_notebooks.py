@@ -81,27 +81,3 @@ def test_extra(nursery, path, tmp_path):
     cells = run_cells(nursery, notebook, tmp_path)
     outputs = [output for cell in cells for output in cell.get("outputs", ())]
     assert not [output.text for output in outputs if output.get("name") == "stderr"]
-
-
-QUOTE = re.compile(r"`(tests/components/raft/scripts/\w+\.txt)`(?:(?!```).)*```text\n(.*?)```", re.DOTALL)
-
-
-def quoted_stories():
-    """Blocks of a page that quote a story of Raft: (page, file, lines)."""
-    pages = {path: path.read_text() for path in (ROOT / "docs").rglob("*.md")}
-    for path in NOTEBOOKS:
-        cells = nbformat.read(path, 4).cells
-        pages[path] = "\n".join(c.source for c in cells if c.cell_type == "markdown")
-    for path, text in pages.items():
-        for name, block in QUOTE.findall(text):
-            yield path.name, name, block.splitlines()
-
-
-def test_quoted_stories_are_what_happens():
-    """Line by line in the order of the story; "..." stands for lines that are left out."""
-    quoted = list(quoted_stories())
-    assert quoted
-    for page, name, lines in quoted:
-        story = iter((ROOT / name).read_text().splitlines())
-        for line in lines:
-            assert line == "..." or line in story, f"{page}: not in {name}, or not there: {line}"

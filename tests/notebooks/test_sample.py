@@ -66,7 +66,7 @@ class Reader:
         self.one(panel, "form:not([aria-busy])")
         return self.one(panel, "[role=status]" if panel == GUESS else ".verdict").text
 
-    def guess(self, low="500", high="1,000"):
+    def guess(self, low="500", high="1000"):
         self.choose(GUESS, "stays the same")
         for field, text in zip(self.all(GUESS, "[type=text]"), (low, high), strict=True):
             field.clear()
@@ -101,7 +101,8 @@ def test_a_walk_steps_prints_and_breaks(reader):
 
 @pytest.mark.browser
 def test_the_guess_opens_the_rest_and_is_drawn(reader):
-    assert "two numbers" in reader.guess(high="many") and "smaller to the larger" in reader.guess(high="1")
+    assert "To: expected a number" in reader.guess(high="many")
+    assert "smaller to the larger" in reader.guess(high="1")
     assert reader.browser.find_elements("css selector", "details.dl-rest:not([open])")
     assert "Committed" in reader.guess()
     reader.browser.refresh()

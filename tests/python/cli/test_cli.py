@@ -272,7 +272,8 @@ def test_interrupt_is_130(tmp_path):
         time.sleep(0.05)
     process.send_signal(signal.SIGINT)
     _, err = process.communicate(timeout=60)
-    assert process.returncode == 130 and "interrupted" in err
+    # If the signal arrives within an `exec`, CPython ends by that signal, which a shell also reports as 130.
+    assert process.returncode in (130, -signal.SIGINT) and "interrupted" in err
 
 
 def test_closed_pipe_is_no_error():
