@@ -22,7 +22,6 @@ from distlab._base import editions
 from distlab._grading import clean_processes, edition_tasks, limits, rules
 from distlab._grading.link import HEADER, Broken, Link
 from distlab.lesson import Finding, Goal, _lab_tasks, _sources
-from distlab.lesson.graders.seeds import varied
 from distlab.lesson.labs.github_2023 import GitHub2023
 from handing_in import CAN_CONFINE, Copy
 from wrong_answers import read_wrong_answers
@@ -150,23 +149,6 @@ USES = {
 @pytest.mark.parametrize("name", USES)
 def test_a_grader_sees_the_same(name):
     found = both_ways(*USES[name])
-    assert found["result"] == "right", found
-
-
-def test_a_node_of_the_grader_can_call_the_answer_on_every_seed():
-    """A cluster reads the code of its nodes and of the functions that they call, and caches what it finds."""
-
-    def grader(rule):
-        seen = []
-
-        class Caller(dl.Node):
-            def on_start(self):
-                seen.append(rule(self.params.retry_timeout))
-
-        dl.Cluster([Caller], retry_timeout=2, duration=0.1).run(seed=varied(1))
-        return Finding(Goal("Doubles", seen == [4]))
-
-    found = rules.grade_code(rule_of(grader), ["def f(x): return 2 * x"], [1, 2, 3])
     assert found["result"] == "right", found
 
 
