@@ -13,6 +13,7 @@ import pytest
 
 import distlab as dl
 from making import ROOT
+from packed_pages import markup_and_data
 
 pytestmark = pytest.mark.skipif(
     not all(map(shutil.which, ("cmake", "pkg-config", "c++"))), reason="no CMake or C++"
@@ -184,7 +185,8 @@ def test_names_stay_text(tmp_path):
     scene = dl.show(path)
     assert any(hostile in moment.caption.replace("\u2060", "") for moment in scene.moments)
     assert "<b>" not in scene.still(0.0025).svg
-    assert "</script><b>" not in Path(scene.to_html(tmp_path / "odd.html")).read_text()
+    markup, data = markup_and_data(scene.to_html(tmp_path / "odd.html"))
+    assert "</script><b>" in data and "</script><b>" not in markup
 
 
 def test_damaged_files_are_refused_clearly(tmp_path):

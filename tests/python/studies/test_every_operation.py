@@ -20,6 +20,7 @@ import pytest
 import distlab as dl
 from distlab import cli
 from distlab._base import user_module
+from packed_pages import markup_and_data
 
 SOURCE = """
 import distlab as dl
@@ -90,7 +91,8 @@ def draws(picture, heights):
 
 def has_page(view, words):
     view.to_html("page.html")
-    return words in Path("page.html").read_text(encoding="utf-8")
+    markup = Path("page.html").read_text(encoding="utf-8")
+    return words in (markup_and_data("page.html")[1] if 'id="scene"' in markup else markup)
 
 
 def explorer_prints_its_call(s):
