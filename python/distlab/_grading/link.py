@@ -38,6 +38,7 @@ _WAY_OF = {kind: k for k, kind in enumerate(COPIED)}
 _BASES: list[Any] = list(mirrors.HELD)
 _are_scalars = SCALARS.issuperset
 _are_short = (SCALARS | {_core.ReadOnlyList, RunRandom}).issuperset
+FORGOTTEN = "this object belongs to an earlier run of the answer, which has ended"
 _FULL = pickle.PROTO[0]  # the first byte of any message that is not short
 
 
@@ -104,6 +105,12 @@ class Link:
         number = self._number_of.get(id(value), -1)
         return number >= 0 and number % 2 != self.is_trusted
 
+    def _is_forgotten(self, value: object) -> bool:
+        """Return whether the value is a stand-in from before `forget`. Its original is gone."""
+        kind = type(value)
+        is_unknown = id(value) not in self._number_of and issubclass(kind, mirrors.StandIn)
+        return is_unknown and kind not in self._mirrors.values()
+
     def alias(self, value: object, stand_in: object) -> None:
         """Send `value` from now on as if it were `stand_in`. The caller must keep `value` alive."""
         self._number_of[id(value)] = self._number_of[id(stand_in)]
@@ -115,6 +122,8 @@ class Link:
     def ask(self, what: str, /, *args: object, **named: object) -> Any:
         """Make a call, and serve those of the other process until it returns."""
         with self._turn:
+            if what in mirrors.OPERATIONS and self._is_forgotten(args[0]):
+                raise ReferenceError(FORGOTTEN)
             if named or not self._send_short(None, what, args):
                 self._send(what, (*args, *named.values()), tuple(named))
             return self.serve()
@@ -123,6 +132,10 @@ class Link:
         """Call the method `name` of the object in the other process for which `owner` is the stand-in."""
         with self._turn:
             number = self._number_of.get(id(owner))
+            if number is None and self._is_forgotten(owner):
+                if name in ("__eq__", "__ne__"):  # a cache compares its old keys with new ones
+                    return NotImplemented
+                raise ReferenceError(FORGOTTEN)
             if named or number is None or not self._send_short(number, name, args):
                 self._send("method", (owner, name, *args, *named.values()), tuple(named))
             return self.serve()
