@@ -35,6 +35,11 @@ dlab_following dlab_following_begin(dlab_following_terms terms)
                              .waiting_since_ns = calm_from };
 }
 
+void dlab_following_set_patience(dlab_following *following, dlab_following_terms terms)
+{
+    following->patience_ns = dlab_following_begin(terms).patience_ns;
+}
+
 bool dlab_following_extend(dlab_following *following, uint64_t open_count, uint64_t progress)
 {
     const int64_t now = following->until_ns;

@@ -33,6 +33,9 @@ typedef struct dlab_following {
 
 dlab_following dlab_following_begin(dlab_following_terms terms);
 
+/* Take the patience from other terms, as when a model notices that its events only repeat. The cap stays. */
+void dlab_following_set_patience(dlab_following *following, dlab_following_terms terms);
+
 /* Move `until_ns` to the end of the next slice and return true, or return false if following is over.
  * `progress` is any count that rises while the open work advances, such as that of ended requests. */
 bool dlab_following_extend(dlab_following *following, uint64_t open_count, uint64_t progress);

@@ -148,14 +148,22 @@ static dlab_following_terms terms_of(const queue_run *q, double wait)
     return terms;
 }
 
+typedef struct spin_monitor {
+    uint64_t fruitless_events; /* since the last slice with progress */
+    bool is_spinning;
+} spin_monitor;
+
 /* Begin the next slice after the arrivals, or return false. Waiting costs nothing unless the run spins. */
-static bool follow(const queue_run *q, dlab_following *following, uint64_t *fruitless_events)
+static bool follow(const queue_run *q, dlab_following *following, spin_monitor *monitor)
 {
     const uint64_t progress = count_progress(q);
-    if (progress != following->progress) *fruitless_events = 0;
-    const double wait = is_spinning(q, *fruitless_events) ? longest_wait(q) : INFINITY;
+    if (progress != following->progress) monitor->fruitless_events = 0;
     if (following->until_ns == q->until) *following = dlab_following_begin(terms_of(q, INFINITY));
-    following->patience_ns = dlab_following_begin(terms_of(q, wait)).patience_ns;
+    if (is_spinning(q, monitor->fruitless_events) != monitor->is_spinning) {
+        monitor->is_spinning = !monitor->is_spinning;
+        dlab_following_set_patience(following,
+                                    terms_of(q, monitor->is_spinning ? longest_wait(q) : INFINITY));
+    }
     return dlab_following_extend(following, 1, progress);
 }
 
@@ -165,18 +173,18 @@ static int simulate(queue_run *q)
     int64_t next_sample_ns =
         monitors_backlog(q) ? dlab_final_load_start(q->ctx, q->from, q->until) : INT64_MAX;
     dlab_following following = { .until_ns = q->until };
-    uint64_t fruitless_events = 0;
+    spin_monitor monitor = { 0 };
     while (q->ctx->err.code == DLAB_OK && !dlab_step(q->ctx, 1) && !finished(q)) {
         const int64_t before = now(q);
         dlab_event e;
         if (!dlab_next_inline(&q->scheduler, following.until_ns, &e)) {
-            if (!follow(q, &following, &fruitless_events)) break;
+            if (!follow(q, &following, &monitor)) break;
             continue;
         }
         if (e.time > before) dlab_queue_count_time(q, before);
         if (e.time >= next_sample_ns) next_sample_ns = sample_backlog(q, &trend);
         step(q, &e);
-        fruitless_events++;
+        monitor.fruitless_events++;
     }
     return q->ctx->err.code;
 }

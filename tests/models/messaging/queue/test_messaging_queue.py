@@ -327,7 +327,9 @@ def test_messages_are_conserved_under_random_settings() -> None:
 def test_a_message_that_always_returns_is_not_followed_for_days(failing: dict) -> None:
     made = dl.run("messaging.queue", **ONE | failing | {"service": "constant(1s)"}, duration=10)
     assert made.acknowledged == 0
-    assert 60 < made.deliveries < 10_000
+    # A run spins after 10 000 events without progress, and a delivery takes 3 to 10 of them.
+    # The slice in which that happens is at most as long as all slices before it.
+    assert 10_000 / 10 < made.deliveries < 2 * 10_000 / 3
 
 
 @pytest.mark.parametrize(
