@@ -55,21 +55,42 @@ SILENT = {
     # Whether these act depends on the design. A healthy Raft under a light load does not notice them.
     *(("lab.testbed", name) for name in ("fsync_bytes", "keys", "zipf", "timeout")),
     ("consensus.paxos", "backoff"),  # nobody starts a higher ballot while the first leader is healthy
-    ("consensus.raft", "fsync_bytes"),  # the default load never fills the smallest typical fsync
+    ("consensus.paxos", "keys"),  # one log orders the operations of all keys alike
+    ("consensus.raft", "group_commit"),  # a server gathers its own entries, so fsyncs seldom wait for a disk
     ("consensus.raft", "log_backtrack"),  # within one term, both ways go back to the same entry
     ("lab.incident_drill", "noise"),  # it changes the telemetry, but the default triage is right at any noise
+    ("links.gossip_membership", "warmup"),  # healthy members send messages at a constant rate
     ("links.rpc_ambiguity", "retries"),  # no call fails unless something is lost, slow or down
     ("messaging.queue", "ack"),  # no delivery fails unless something is lost, slow or down
+    ("messaging.queue", "dispatch"),  # with a prefetch of 1 and no delay, both serve an idle consumer at once
     ("queueing.network", "discipline"),  # it decides whether there is an exact solution, but not its means
-    ("replication.leaderless_quorum_kv", "drop_late_writes"),  # the default disks never make a write late
+    ("replication.leaderless_quorum_kv", "sync_interval"),  # few writes of a key lie within the clocks' error
+    ("replication.multi_leader_store", "load"),  # no client waits, so an open load equals a closed one
+    ("replication.multi_region", "keys"),  # each region has the same share of any number of keys
     ("services.container_pod", "quota_burst"),  # it can act in the run without proxies, which has no metrics
     ("services.graph", "autoscaler"),  # one replica is enough for the default load
     ("transactions.saga", "recovery_limit"),  # it ends only runs that would otherwise go on and on
 }
+# Limits and timers that exist in every run. The default run is healthy and lightly loaded, and stays below
+# their typical values. Like the parameters above, they still need a witness.
+NOT_REACHED = {
+    "consensus.lease_lock": "lease",
+    "consensus.paxos": "fsync_bytes heal_time",
+    "consensus.raft": "fsync_bytes op_timeout retry_timeout pipeline pipeline_bytes uncommitted_bytes",
+    "messaging.partitioned_log": "max_in_flight",
+    "messaging.queue": "retention max_deliveries",
+    "observability.log_pipeline": "agent_buffer log_source rotate_size rotate_wait",
+    "replication.leader_follower_store": "fsync_bytes heal_time",
+    "replication.leaderless_quorum_kv": "fsync_bytes failure_timeout heal_time",
+    "replication.multi_region": "op_timeout",
+    "transactions.engine": "deadlock_timeout",
+}
+SILENT |= {(model, name) for model, names in NOT_REACHED.items() for name in names.split()}
 # Parameters that choose between two ways to compute the same results. They must change nothing.
 EQUIVALENT = {("queueing.station", "method")}
 # Planted bugs have their own tests. So has the parameter that Python sets from `keep`, and only from there.
 NOT_WALKED = ("bug", "system_bug", "component_tables")
+NEEDS_NODES_IN_PYTHON = ("lab.testbed", "store")  # test_testbed_nodes_over_store.py tests it
 # Witnesses for the decisions that have only one built-in choice in some models.
 POLICIES = {"retry": dl.policies.retry.Backoff(max_attempts=2), "admission": dl.policies.admission.CoDel}
 
@@ -266,6 +287,7 @@ class Walk:
             return items[len(items) % step :: step] if partly else items
 
         fields = [f for f in self.model.fields if f.name not in NOT_WALKED]
+        fields = [f for f in fields if (self.model.name, f.name) != NEEDS_NODES_IN_PYTHON]
         fields = [f for f in fields if not only or f.name in only]
         yield from (f"refused: {call(self.model, s)}" for s in self.settings if self.unused(s, []) is None)
         for field in taken(fields, 12):

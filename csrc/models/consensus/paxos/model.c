@@ -119,6 +119,9 @@ static const dlab_field param_fields[] = {
     DLAB_END,
 };
 
+#define DISTURBED "result.fault_count or result.ballots or loss or corrupt or links or keep = trace"
+#define LATE_REPLIES "result.latency > 5ms or retry_timeout < 50ms or result.success_ratio < 1 or " DISTURBED
+
 /* A single-decree run ends as soon as every proposer knows the value, which is usually before any fault. */
 static const dlab_when conditions[] = {
     DLAB_WHEN("duration warmup heal_time",
@@ -130,11 +133,13 @@ static const dlab_when conditions[] = {
     DLAB_WHEN("stop_on_violation", "result.violations or bug != none or result.fault_count"),
     DLAB_WHEN("proposers acceptors retry", "protocol != multi or not nodes"),
     DLAB_WHEN("timeout_spread", "nodes > 1 or not nodes and proposers > 1"),
+    DLAB_WHEN("timeout_spread", "upon (result.timeouts or cold_start or " DISTURBED ")"),
     DLAB_WHEN("batch_while_busy",
               "processing or fsync or loss or corrupt or result.fault_count or result.leaders > 1"),
     DLAB_WHEN("phase1_quorum phase2_quorum", "not quorum_system"),
     DLAB_WHEN("check_history", "protocol != single"),
     DLAB_WHEN("driver", "resend = on_silence or (protocol = cas and result.fault_count)"),
+    DLAB_WHEN("driver resend", "upon (" LATE_REPLIES ")"),
     DLAB_WHEN_END,
 };
 

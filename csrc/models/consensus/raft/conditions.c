@@ -14,17 +14,20 @@
     "result.latency > 5ms or retry_timeout < 50ms or result.success_ratio < 1 or result.campaigns " \
     "or changes or change_rate or corrupt or links or keep = trace or " DISTURBED
 const dlab_when dlab_consensus_raft_conditions[] = {
-    DLAB_WHEN("reads_anywhere", "clients != 0 and read_fraction and endpoint = leader"),
+    /* It matters without reads too, since followers that may answer are told of each commit. */
+    DLAB_WHEN("reads_anywhere", "clients != 0 and endpoint = leader"),
     DLAB_WHEN("driver", "(resend = on_silence and upon (" LATE_REPLIES ")) or "
                         "((endpoint = any or reads_anywhere or not retry_timeout) and (" DISTURBED "))"),
-    DLAB_WHEN("election_spread", "upon (result.campaigns or result.stuck or keep = trace or " DISTURBED ")"),
+    DLAB_WHEN("resend", "upon (" LATE_REPLIES ")"),
+    DLAB_WHEN("election_spread pre_vote ignore_stale_votes",
+              "upon (result.campaigns or result.stuck or keep = trace or " DISTURBED ")"),
     DLAB_WHEN("forward", "endpoint = leader"),
     DLAB_WHEN("keys", "cas_fraction or read_mode = local or keep = trace|history or result.stale_reads or "
                       "result.violations or result.snapshots or " DISTURBED),
     DLAB_WHEN("timeout_restart", "timeout_restart = ticks or " CONTESTED),
-    DLAB_WHEN("check_quorum ignore_stale_votes", CONTESTED),
+    DLAB_WHEN("check_quorum", CONTESTED),
     DLAB_WHEN("batch batch_bytes", "result.max_backlog > 1 or result.back_offs or " DISTURBED),
-    DLAB_WHEN("log_backtrack", "result.back_offs or " DISTURBED),
+    DLAB_WHEN("log_backtrack", "result.back_offs or divergence or " DISTURBED),
     DLAB_WHEN("log_capacity", "result.snapshots or divergence or rival_entries or " DISTURBED),
     DLAB_WHEN("chunk_bytes stream_snapshots", "result.snapshots"),
     DLAB_WHEN("backend_interval fsync_spread", "upon fsync"),

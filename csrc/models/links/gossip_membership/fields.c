@@ -110,7 +110,7 @@ const dlab_field dlab_gossip_fields[] = {
                  "unsuspected, and give up after `probe_timeout`; no suspicion revives a dead member; and "
                  "the dead are forgotten after `gossip_to_dead`."),
     PARAM(tcp_probe,
-          .when = MEMBERSHIP " and (loss or partition or faults or slow_nodes or churn or "
+          .when = MEMBERSHIP " and (loss or partition or faults or slow_nodes or churn or crashes or "
                              "probe_timeout < 2*rtt)",
           .label = "Second probe over TCP",
           .doc = "Whether a node that gets no answer within `probe_timeout` also probes over TCP, which "

@@ -177,13 +177,22 @@ static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab
     return dlab_swim_target(params_, out, arena, err);
 }
 
+#define PROBES_FAIL                                                                            \
+    "loss or partition or faults or slow_nodes or churn or joins or probe_timeout < 4*rtt or " \
+    "probe_interval < 4*rtt or bug != none"
+
+static const dlab_when conditions[] = {
+    DLAB_WHEN("probe_order indirect_probes suspicion_mult lifeguard retransmit_mult gossip_to_dead",
+              "upon (crashes or " PROBES_FAIL ")"),
+    DLAB_WHEN_END,
+};
+
 static const dlab_when varying[] = {
     DLAB_WHEN_ALWAYS("rounds"),
     DLAB_WHEN("residue",
               "simulate != membership and (stop != never or mode = lpbcast or partition or faults)"),
     DLAB_WHEN("failed_probes false_suspicions false_positives healthy_accused",
-              "simulate != rumour and (loss or partition or faults or slow_nodes or churn or joins or "
-              "probe_timeout < 4*rtt or probe_interval < 4*rtt or bug != none)"),
+              "simulate != rumour and (" PROBES_FAIL ")"),
     DLAB_WHEN_END,
 };
 
@@ -195,6 +204,7 @@ const dlab_model dlab_links_gossip_membership = {
     .headline = "x=nodes:10:10000 y=rounds_mean by=mode:push|pull|push_pull simulate=rumour reps=20",
     .essentials = "nodes mode fanout loss probe_interval suspicion_mult",
     .main_results = "detection_time_mean",
+    .conditions = conditions,
     .varying = varying,
     .title = "Gossip: rumours, and who is alive",
     .doc =

@@ -73,6 +73,7 @@ const dlab_field dlab_metric_store_fields[] = {
           .log_scale = true, .group = "Store", .label = "Run length",
           .doc = "Time for which the series are followed, from an empty store."),
     PARAM(block_duration, .unit = "s", .dflt = 7200, .min = 60, .max = 1e6, .low = 1800, .high = 14400,
+          .when = "upon rollout_rate",
           .doc = "Time that a block covers. Dead series stay in memory for 0.5 to 1.5 times as long."),
     PARAM(series_limit, .dflt = INFINITY, DLAB_OFF(INFINITY), .min = 1, .max = 1e15, .low = 1e4, .high = 1e7,
           .log_scale = true,

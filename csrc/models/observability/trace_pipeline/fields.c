@@ -114,7 +114,9 @@ const dlab_field dlab_trace_pipeline_fields[] = {
                .low = 1e-4, .high = 1, .log_scale = true, .label = "Sampling rate",
                .doc = "Probability that a trace is sampled. With adaptive sampling it is the first rate; "
                       "with tail sampling it applies to traces that are neither failed nor slow."),
-    DLAB_FIELD(dlab_trace_pipeline_params, inner_sample_rate, SAME_SHARE, .when = "sampling != tail",
+    DLAB_FIELD(dlab_trace_pipeline_params, inner_sample_rate, SAME_SHARE,
+               .when = "sampling != tail and upon (sampling = consistent|independent or propagate < 1 or "
+                       "async_share or old_services or baggage or traceparent or tracestate)",
                .label = "Sampling rate of inner services",
                .doc = "The rate of the services behind the client, where they decide. None: the client's "
                       "rate."),
@@ -158,7 +160,9 @@ const dlab_field dlab_trace_pipeline_fields[] = {
                .group = "Clocks", .label = "Maximum clock error",
                .doc = "Largest error of a host's clock, in either direction. Each host has a constant, "
                       "uniformly drawn error."),
-    DLAB_FIELD(dlab_trace_pipeline_params, skew_adjustment, .dflt = 0, .label = "Clock skew adjustment",
+    DLAB_FIELD(dlab_trace_pipeline_params, skew_adjustment, .dflt = 0,
+               .when = "upon (clock_skew or async_share or topology or faults)",
+               .label = "Clock skew adjustment",
                .doc = "Whether the analysis of the critical path centres a server span in its client span "
                       "if it does not fit."),
     DLAB_END,

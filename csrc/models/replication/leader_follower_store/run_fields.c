@@ -170,15 +170,16 @@ const dlab_when dlab_leader_follower_store_varying[] = {
     DLAB_WHEN_END,
 };
 
-#define REPLIES_WAIT                                                                                     \
-    "ack != async or read_time or read_routing = token or fsync or bandwidth or client_delay varies or " \
-    "retry_timeout and retry_timeout <= 2*client_delay"
+#define IS_SLOW "reorder or node_bandwidth or result.latency > 5ms or result.success_ratio < 1"
+#define REPLIES_WAIT                                                                            \
+    "ack != async or read_time or read_routing = token or bandwidth or client_delay varies or " \
+    "retry_timeout < 50ms or " IS_SLOW
 #define WAITS "ack != async and ack_level = received|flushed|applied"
 #define FAILS "faults or crash_rate or partition_rate or pause_rate or loss or corrupt or links"
 /* A leader can also seem lost if its heartbeats are slow, or the timeout is tight. */
 #define SUSPECTED                                                                              \
     FAILS " or bandwidth or delay > 10ms or slow_follower > 10 or heartbeat_interval > 1s or " \
-          "failover_timeout < 2s or " MAY_BE_LATE
+          "failover_timeout < 2s or result.failovers or " IS_SLOW
 
 const dlab_when dlab_leader_follower_store_conditions[] = {
     DLAB_WHEN("write_size", "followers or flush_page or node_bandwidth or fsync_bytes or own_connections"),
@@ -193,7 +194,8 @@ const dlab_when dlab_leader_follower_store_conditions[] = {
     DLAB_WHEN("delay", "followers or witnesses or links or own_connections"),
     DLAB_WHEN("client_delay", "not own_connections"),
     DLAB_WHEN("ordering", "delay varies or client_delay varies or links or faults or reorder or duplicate"),
-    DLAB_WHEN("apply_conflicts", "apply_workers > 1 or read_time or " FAILS),
+    DLAB_WHEN("apply_workers", "upon (apply_time or read_time or long_txn or replay_lock or " FAILS ")"),
+    DLAB_WHEN("apply_conflicts", "apply_workers > 1 or read_time or processing varies or " FAILS),
     DLAB_WHEN("stall_start", "long_txn or replay_lock"),
     DLAB_WHEN("read_routing read_time", "upon (reads or read_rate)"),
     DLAB_WHEN("pin_time", "read_routing = pinned and reads"),
@@ -202,9 +204,8 @@ const dlab_when dlab_leader_follower_store_conditions[] = {
     DLAB_WHEN("read_gap", "reads > 1 or keep = trace|history"),
     DLAB_WHEN("failover failover_timeout fencing", SUSPECTED " or keep = trace"),
     DLAB_WHEN("failover_timeout", "failover != none or ack = first|chain"),
-    DLAB_WHEN("retry_delay",
-              SUSPECTED " or retry_timeout or read_routing = token|bounded or result.success_ratio < 1"),
-    DLAB_WHEN("retry_timeout", FAILS " or " MAY_BE_LATE " or " REPLIES_WAIT " or keep = trace"),
+    DLAB_WHEN("retry_delay", SUSPECTED " or retry_timeout < 50ms or read_routing = token|bounded"),
+    DLAB_WHEN("retry_timeout driver resend", "upon (" FAILS " or " REPLIES_WAIT " or keep = trace)"),
     DLAB_WHEN("driver", "(retry_timeout and resend = on_silence) or " FAILS),
     DLAB_WHEN("resend", "retry_timeout"),
     DLAB_WHEN("reconnect_interval", "followers and (faults or crash_rate or partition_rate)"),
@@ -213,7 +214,5 @@ const dlab_when dlab_leader_follower_store_conditions[] = {
     DLAB_WHEN("burst_share", "profile = bursts|pulse"),
     DLAB_WHEN("beside_servers", "faults or partition_rate"),
     DLAB_WHEN("skew sync_interval clock_error", "read_routing = bounded or apply_delay"),
-    DLAB_WHEN("heal_time", FAILS " or check_history or warmup >= duration or result.failovers or "
-                                 "result.success_ratio < 1 or keep = trace|history|lag"),
     DLAB_WHEN_END,
 };

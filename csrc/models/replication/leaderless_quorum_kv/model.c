@@ -93,7 +93,7 @@ static const dlab_field param_fields[] = {
 
 #define FAILS "faults or crash_rate or partition_rate or pause_rate or loss"
 #define UNANSWERED FAILS " or corrupt or replica_timeout < 100ms or read_timeout < 100ms or result.hints"
-#define WAITS "bandwidth or node_bandwidth or processing or fsync or delay > 1ms or links or duplicate"
+#define WAITS "bandwidth or node_bandwidth or result.latency > 5ms or delay > 1ms or links or duplicate"
 #define RESENDS UNANSWERED " or " WAITS " or retry_timeout < 50ms or keep = trace"
 #define COMPARES_CLOCKS "(conflict = lww and timestamps != quorum) or delete_fraction or drop_late_writes"
 /* Hints reveal the rare long delays of a quick network, unless the store keeps none. */
@@ -108,26 +108,26 @@ static const dlab_when conditions[] = {
     DLAB_WHEN("write_to_all", "w < n or quorum_system"),
     DLAB_WHEN("r w", "not quorum_system"),
     DLAB_WHEN("driver", "driver = cassandra or " FAILS " or (retry_timeout and upon (" RESENDS "))"),
-    DLAB_WHEN("resend", "retry_timeout"),
+    DLAB_WHEN("resend", "retry_timeout and upon (" RESENDS ")"),
     DLAB_WHEN("sloppy", UNANSWERED),
     DLAB_WHEN("drop_late_writes", "replica_timeout"),
     DLAB_WHEN("drop_late_writes drop_late_replies", MAY_BE_LATE),
     DLAB_WHEN("latency_tolerance hedge_quantile", "r < n or quorum_system"),
-    DLAB_WHEN("storage handoff", UNANSWERED " or " WAITS " or keep = trace"),
+    DLAB_WHEN("storage", UNANSWERED " or " WAITS " or processing or fsync or keep = trace"),
+    DLAB_WHEN("handoff", UNANSWERED " or " WAITS " or keep = trace"),
     DLAB_WHEN("retry_timeout", RESENDS),
     DLAB_WHEN("fsync_spread", "upon fsync"),
     DLAB_WHEN("hint_ttl handoff_interval", "((replica_timeout or failure_timeout) and (" UNANSWERED
                                            " or hint_ttl = 0)) or handoff = rounds or keep = trace"),
     DLAB_WHEN("siblings_policy context sibling_limit", "conflict = siblings"),
     DLAB_WHEN("gc_grace", "upon delete_fraction"),
-    DLAB_WHEN("fsync_lie", "faults or crash_rate or processing or bug != none or keep = trace"),
+    DLAB_WHEN("fsync_lie", "faults or crash_rate or bug != none or keep = trace"),
     DLAB_WHEN("flush_interval", "faults or crash_rate or fsync or processing or keep = trace"),
     /* A coordinator judges a reply by its own clock, which a synchronisation can step. */
     DLAB_WHEN("skew", COMPARES_CLOCKS " or (drop_late_replies and sync_interval)"),
     DLAB_WHEN("sync_interval clock_error", COMPARES_CLOCKS " or drop_late_replies"),
-    DLAB_WHEN("op_timeout", FAILS " or corrupt or bandwidth or node_bandwidth or processing or fsync or "
-                                  "delay > 1ms or op_timeout < 100ms or replica_timeout < 100ms or "
-                                  "keep = trace"),
+    DLAB_WHEN("op_timeout", UNANSWERED " or " WAITS " or op_timeout < 100ms or result.success_ratio < 1 or "
+                                       "keep = trace"),
     DLAB_WHEN("stop_on_violation", "result.violations"),
     DLAB_WHEN_END,
 };

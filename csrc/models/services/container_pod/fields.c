@@ -86,7 +86,7 @@ const dlab_field dlab_container_pod_fields[] = {
           .label = "Uptime that resets the back-off",
           .doc = "Running time after which the wait is restart_backoff again."),
     PARAM(lifetime, .unit = "s", .dflt = 30 * 86400, .min = 1, .max = 1e9, .low = 86400, .high = 3e7,
-          .log_scale = true, .label = "Pod lifetime",
+          .log_scale = true, .when = "upon (" RESTARTS ")", .label = "Pod lifetime",
           .doc = "Time over which crashes and leaks are simulated, without requests."),
     PARAM(shards, .dflt = 1, .min = 1, .max = 10000, .low = 1, .high = 10000, .log_scale = true,
           .group = "Ambassador", .when = AMBASSADOR,

@@ -191,6 +191,8 @@ const dlab_model dlab_transactions_atomic_commit = {
     .headline = "x=restart:2:60 y=doubt_time_mean by=protocol:two_phase|three_phase|paxos_commit "
                 "crash_role=coordinator crash_step=send_commit transaction_count=20 reps=3",
     .essentials = "protocol participants crash_rate restart timeout vote_no",
+    /* A node discards a corrupt message even without a checksum, so only the trace differs. */
+    .conditions = DLAB_WHENS(DLAB_WHEN("checksum", "keep = trace")),
     .varying = varying,
     .transients = DLAB_WHENS(DLAB_WHEN("*", "crash_step != none")),
     .guarantees = guarantees,

@@ -136,9 +136,14 @@ static const dlab_recipe recipes[] = {
 };
 
 #define TIMED_OUT "result.false_alarms or result.detection_time"
+#define STEPS_FAIL \
+    "step_failure or plan or timeout or watchdog or isolation != none or result.success_ratio < 1"
 
 static const dlab_when conditions[] = {
     DLAB_WHEN("steps", "not plan"),
+    DLAB_WHEN("pivot compensation_failure", "upon (" STEPS_FAIL ")"),
+    DLAB_WHEN("retry_delay", "upon (callback_loss or " STEPS_FAIL ")"),
+    DLAB_WHEN("progress_interval", "upon (result.peak_rate or keep = progress)"),
     DLAB_WHEN("compensation_retries", "compensation_failure"),
     DLAB_WHEN("retries", "isolation = semantic_lock or watchdog or (timeout and (" TIMED_OUT "))"),
     DLAB_WHEN("retries", "retry = backoff or isolation = semantic_lock or style = choreography"),

@@ -306,7 +306,8 @@ static void deliver(saga_run *e, const dlab_event *event)
     if (lost || to == CENTRE) {
         e->jobs[n].in_flight--;
         if (lost) return;
-        if (dlab_saga_fault(e, COIN_CRASH, e->p->step_crash)) dlab_saga_crash(e, SAGA_BEFORE_LOG, false);
+        if (saga_orchestrated(e->p) && dlab_saga_fault(e, COIN_CRASH, e->p->step_crash))
+            dlab_saga_crash(e, SAGA_BEFORE_LOG, false);
         else handle(e, n, m);
     } else if (e->p->workers == 0 || e->busy < e->p->workers) work_on(e, event);
     else if (!dlab_ring_reserve(&e->queue, QUEUE_FIRST, &e->ctx->arena, &e->ctx->err))
@@ -398,7 +399,7 @@ static double longest_wait(const saga_run *e)
     const double attempt =
         step + timer + 2 * dlab_long_draw(&p->delay, pool) + dlab_long_draw(&p->fsync, pool);
     const bool crashes = p->crash_rate > 0 || p->step_crash > 0 || isfinite(p->crash_at);
-    const double restart = crashes ? dlab_long_draw(&p->restart, pool) : 0;
+    const double restart = crashes && saga_orchestrated(p) ? dlab_long_draw(&p->restart, pool) : 0;
     return ATTEMPTS_AWAITED * attempt + restart + (p->notify != SAGA_SILENT ? p->poll_interval : 0);
 }
 
