@@ -139,7 +139,7 @@ def test_the_sweeps_of_a_cluster_share_their_workers_and_no_checkpoint_outlives_
     pools = []
 
     def started(*_: object, **__: object) -> SimpleNamespace:
-        pools.append(SimpleNamespace(submit=run_task, shutdown=lambda kill_workers: None))
+        pools.append(SimpleNamespace(submit=run_task, shutdown=lambda kill_workers: None, _call_queue=None))
         return pools[-1]
 
     def run_task(_function: object, *call_and_task: Any) -> Future[Any]:
