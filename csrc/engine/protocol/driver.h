@@ -24,6 +24,11 @@
                       "on_silence: it keeps waiting while its server answers older requests, and avoids " \
                       "the servers that the driver has left.")
 
+/* For the conditions of `resend` and `driver`: a reply may take longer than retry_timeout, in any store.
+ * A store adds what delays replies without a trace in these metrics, such as a fault in the warm-up. */
+#define DLAB_LATE_REPLIES \
+    "result.latency > 5ms or retry_timeout < 50ms or result.success_ratio < 1 or links or keep = trace"
+
 /* The choices of the member `driver` of dlab_traits. */
 #define DLAB_STATED_DRIVERS(X) X(0, "unstated") DLAB_DRIVERS(X)
 

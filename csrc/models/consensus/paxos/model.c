@@ -13,6 +13,7 @@
 #include <distlab/trial.h>
 
 #include "engine/frame/too_large.h"
+#include "engine/protocol/driver.h"
 #include "engine/protocol/wall_clocks.h"
 #include "engine/protocol/warmup.h"
 #include "engine/sim/store_fields.h"
@@ -120,7 +121,6 @@ static const dlab_field param_fields[] = {
 };
 
 #define DISTURBED "result.fault_count or result.ballots or loss or corrupt or links or keep = trace"
-#define LATE_REPLIES "result.latency > 5ms or retry_timeout < 50ms or result.success_ratio < 1 or " DISTURBED
 
 /* A single-decree run ends as soon as every proposer knows the value, which is usually before any fault. */
 static const dlab_when conditions[] = {
@@ -139,7 +139,7 @@ static const dlab_when conditions[] = {
     DLAB_WHEN("phase1_quorum phase2_quorum", "not quorum_system"),
     DLAB_WHEN("check_history", "protocol != single"),
     DLAB_WHEN("driver", "resend = on_silence or (protocol = cas and result.fault_count)"),
-    DLAB_WHEN("driver resend", "upon (" LATE_REPLIES ")"),
+    DLAB_WHEN("driver resend", "upon (" DLAB_LATE_REPLIES " or " DISTURBED ")"),
     DLAB_WHEN_END,
 };
 

@@ -1,6 +1,7 @@
 /* See conditions.h. */
 #include "models/consensus/raft/conditions.h"
 
+#include "engine/protocol/driver.h"
 #include "engine/protocol/wall_clocks.h"
 
 /* A server also stops after a write that fails. */
@@ -9,10 +10,8 @@
 #define CONTESTED                                                                                          \
     "result.campaigns > 1 or result.stuck or processing or node_bandwidth or fsync_bytes or keep = trace " \
     "or " DISTURBED
-/* The metrics do not show a late reply in the warm-up. */
-#define LATE_REPLIES                                                                                \
-    "result.latency > 5ms or retry_timeout < 50ms or result.success_ratio < 1 or result.campaigns " \
-    "or changes or change_rate or corrupt or links or keep = trace or " DISTURBED
+#define LATE_REPLIES \
+    DLAB_LATE_REPLIES " or result.campaigns or changes or change_rate or corrupt or " DISTURBED
 const dlab_when dlab_consensus_raft_conditions[] = {
     /* It matters without reads too, since followers that may answer are told of each commit. */
     DLAB_WHEN("reads_anywhere", "clients != 0 and endpoint = leader"),

@@ -3,6 +3,7 @@
 
 #include <distlab/vocabulary.h>
 
+#include "engine/protocol/driver.h"
 #include "models/replication/leader_follower_store/sample.h"
 
 const dlab_field dlab_leader_follower_store_driver_fields[] = {
@@ -173,7 +174,7 @@ const dlab_when dlab_leader_follower_store_varying[] = {
 #define IS_SLOW "reorder or node_bandwidth or result.latency > 5ms or result.success_ratio < 1"
 #define REPLIES_WAIT                                                                            \
     "ack != async or read_time or read_routing = token or bandwidth or client_delay varies or " \
-    "retry_timeout < 50ms or " IS_SLOW
+    "reorder or node_bandwidth or " DLAB_LATE_REPLIES
 #define WAITS "ack != async and ack_level = received|flushed|applied"
 #define FAILS "faults or crash_rate or partition_rate or pause_rate or loss or corrupt or links"
 /* A leader can also seem lost if its heartbeats are slow, or the timeout is tight. */
@@ -205,7 +206,7 @@ const dlab_when dlab_leader_follower_store_conditions[] = {
     DLAB_WHEN("failover failover_timeout fencing", SUSPECTED " or keep = trace"),
     DLAB_WHEN("failover_timeout", "failover != none or ack = first|chain"),
     DLAB_WHEN("retry_delay", SUSPECTED " or retry_timeout < 50ms or read_routing = token|bounded"),
-    DLAB_WHEN("retry_timeout driver resend", "upon (" FAILS " or " REPLIES_WAIT " or keep = trace)"),
+    DLAB_WHEN("retry_timeout driver resend", "upon (" FAILS " or " REPLIES_WAIT ")"),
     DLAB_WHEN("driver", "(retry_timeout and resend = on_silence) or " FAILS),
     DLAB_WHEN("resend", "retry_timeout"),
     DLAB_WHEN("reconnect_interval", "followers and (faults or crash_rate or partition_rate)"),

@@ -94,7 +94,7 @@ static const dlab_field param_fields[] = {
 #define FAILS "faults or crash_rate or partition_rate or pause_rate or loss"
 #define UNANSWERED FAILS " or corrupt or replica_timeout < 100ms or read_timeout < 100ms or result.hints"
 #define WAITS "bandwidth or node_bandwidth or result.latency > 5ms or delay > 1ms or links or duplicate"
-#define RESENDS UNANSWERED " or " WAITS " or retry_timeout < 50ms or keep = trace"
+#define RESENDS UNANSWERED " or " WAITS " or " DLAB_LATE_REPLIES
 #define COMPARES_CLOCKS "(conflict = lww and timestamps != quorum) or delete_fraction or drop_late_writes"
 /* Hints reveal the rare long delays of a quick network, unless the store keeps none. */
 #define HIDES_DELAYS "delay varies and (hint_ttl = 0 or coordinator = client)"
