@@ -172,6 +172,12 @@ static __attribute__((noinline)) void handle_with_policy(saga_run *e, saga_step_
             dlab_retry_call_begin(e->retries, n, 0, s->tries + 1, now(e));
 }
 
+/* Draws whether the orchestrator crashes at this step. A choreography has no orchestrator. */
+static bool crashes_now(saga_run *e)
+{
+    return saga_orchestrated(e->p) && dlab_saga_fault(e, COIN_CRASH, e->p->step_crash);
+}
+
 /* Apply the rules to an input and carry out what they say. */
 static void handle(saga_run *e, uint32_t n, saga_message input)
 {
@@ -182,14 +188,14 @@ static void handle(saga_run *e, uint32_t n, saga_message input)
         toss, e,       0,        { { 0, { 0, 0, 0 } } }
     };
     const uint32_t from = receiver(e, input);
-    const bool mortal = from == CENTRE && saga_orchestrated(p) && input.kind != SAGA_RECOVER;
+    const bool mortal = from == CENTRE && input.kind != SAGA_RECOVER;
     int64_t wait_ns = 0;
     bool dies = false, sent = false;
     if (dlab_retry_is_own(e->retries)) handle_with_policy(e, &t, input);
     else dlab_saga_handle(&t, input);
     for (const saga_output *out = t.outputs; out < t.outputs + t.count; out++) {
         if (out->what == OUT_SEND) {
-            dies = mortal && dlab_saga_fault(e, COIN_CRASH, p->step_crash);
+            dies = mortal && crashes_now(e);
             if (!dies) send(e, n, from, out->message, wait_ns);
             sent = !dies;
         } else if (out->what == OUT_RETRY) {
@@ -206,8 +212,7 @@ static void handle(saga_run *e, uint32_t n, saga_message input)
     }
     if (dlab_recording(e->ctx)) dlab_saga_show_handled(e, &t, input, sent);
     if (dies) dlab_saga_crash(e, SAGA_BEFORE_SEND, false);
-    else if (mortal && sent && dlab_saga_fault(e, COIN_CRASH, p->step_crash))
-        dlab_saga_crash(e, SAGA_WAITING, false);
+    else if (mortal && sent && crashes_now(e)) dlab_saga_crash(e, SAGA_WAITING, false);
 }
 
 static void restart(saga_run *e)
@@ -227,8 +232,7 @@ static void restart(saga_run *e)
 
 static void start(saga_run *e, uint32_t n)
 {
-    if (!e->down && saga_orchestrated(e->p) && dlab_saga_fault(e, COIN_CRASH, e->p->step_crash))
-        dlab_saga_crash(e, SAGA_BEFORE_LOG, false);
+    if (!e->down && crashes_now(e)) dlab_saga_crash(e, SAGA_BEFORE_LOG, false);
     if (e->down) {
         e->recoveries++;
         plan(e, e->up_ns - now(e), EVENT_START, n, 0, 0);
@@ -306,8 +310,7 @@ static void deliver(saga_run *e, const dlab_event *event)
     if (lost || to == CENTRE) {
         e->jobs[n].in_flight--;
         if (lost) return;
-        if (saga_orchestrated(e->p) && dlab_saga_fault(e, COIN_CRASH, e->p->step_crash))
-            dlab_saga_crash(e, SAGA_BEFORE_LOG, false);
+        if (crashes_now(e)) dlab_saga_crash(e, SAGA_BEFORE_LOG, false);
         else handle(e, n, m);
     } else if (e->p->workers == 0 || e->busy < e->p->workers) work_on(e, event);
     else if (!dlab_ring_reserve(&e->queue, QUEUE_FIRST, &e->ctx->arena, &e->ctx->err))
