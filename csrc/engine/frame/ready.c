@@ -94,9 +94,8 @@ static int open_columns(filler *f, const dlab_table *table, const dlab_layout *p
     for (int i = 0; i < f->columns->count; i++) {
         const dlab_field *column = &f->columns->fields[i];
         f->lists |= column->type == DLAB_LIST;
-        for (int k = 0; k < params->count && f->same[i] == NULL; k++)
-            if (strcmp(params->names[k], column->name) == 0 && params->fields[k].type == column->type)
-                f->same[i] = &params->fields[k];
+        const int k = dlab_layout_number(params, column->name);
+        if (k >= 0 && params->fields[k].type == column->type) f->same[i] = &params->fields[k];
     }
     return DLAB_OK;
 }
