@@ -5,7 +5,7 @@
 #define DLAB_VERSION_MAJOR 0
 #define DLAB_VERSION_MINOR 6
 #define DLAB_VERSION_PATCH 0
-#define DLAB_VERSION "0.6.0.dev0" /* between releases, the next one's numbers with .dev0 */
+#define DLAB_VERSION "0.6.0" /* between releases, the next one's numbers with .dev0 */
 
 /* For #if: are the headers of this version or a later one? */
 #define DLAB_VERSION_AT_LEAST(major, minor, patch)                                    \
