@@ -19,13 +19,15 @@ dlab_py_warning_list dlab_py_warning_list_open(dlab_error *err)
     return (dlab_py_warning_list){ .memory = { .budget = SIZE_MAX / 2 },
                                    .err = err,
                                    .texts = { .row_size = 1 },
-                                   .entries = { .row_size = sizeof(listed_warning) } };
+                                   .entries = { .row_size = sizeof(listed_warning) },
+                                   .conditions = dlab_condition_cache_open(err) };
 }
 
 void dlab_py_warning_list_close(dlab_py_warning_list *list)
 {
     dlab_buffer_free(&list->texts, &list->memory);
     dlab_buffer_free(&list->entries, &list->memory);
+    dlab_condition_cache_close(&list->conditions);
 }
 
 /* Copy a text into the list, and return its offset. */
@@ -62,7 +64,7 @@ int dlab_py_warning_list_add(dlab_py_warning_list *list, const dlab_model *model
                              const dlab_pool *pool, size_t point)
 {
     list->point = point;
-    dlab_own_warnings(model, params, pool, &(dlab_warnings){ take_warning, list });
+    dlab_own_warnings(model, params, pool, &list->conditions, &(dlab_warnings){ take_warning, list });
     return list->err->code;
 }
 

@@ -10,6 +10,8 @@ typedef struct dlab_py_warning_list {
     dlab_buffer texts;   /* subjects and sentences, each with its NUL */
     dlab_buffer entries; /* a warning and the consecutive points that have it, ordered by the first of them */
     size_t point;        /* the point that is asked */
+
+    dlab_condition_cache conditions;
 } dlab_py_warning_list;
 
 /* An empty list, which reports a lack of memory to `err`. */

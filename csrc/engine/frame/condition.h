@@ -65,6 +65,8 @@ typedef struct dlab_situation {
     size_t runs;            /* 0: not known */
     bool strict;            /* a test of something that is not known fails */
     bool expects_triggers;  /* every test of a trigger holds */
+
+    struct dlab_condition_cache *cache; /* may be NULL; see condition_cache.h */
 } dlab_situation;
 
 /* Find a field by its full name in a table of fields. */

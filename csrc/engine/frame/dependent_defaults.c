@@ -7,8 +7,7 @@
 #include <distlab/workload.h>
 
 #include "engine/containers/text.h"
-#include "engine/frame/condition.h"
-#include "engine/frame/length_warnings.h"
+#include "engine/frame/condition_cache.h"
 #include "engine/frame/mechanisms.h"
 
 typedef struct survey {

@@ -9,13 +9,6 @@
 /* A start-up may fill this share of the measured time. */
 static const double START_UP_SHARE = 0.05;
 
-bool dlab_parameter_applies(const dlab_model *model, const dlab_situation *situation, const char *name)
-{
-    dlab_condition condition;
-    return dlab_condition_open(&condition, model, name, NULL) == DLAB_OK &&
-           dlab_condition_holds(&condition, 0, situation);
-}
-
 /* Is all of this fault surely over when the warm-up ends? One that fills the warm-up prepares a state, such
  * as a backlog, and a crowd of requests can outnumber those of the warm-up. */
 static bool is_hidden(const dlab_timed_fault *fault, dlab_measured_time measured, bool is_counted)
@@ -71,10 +64,12 @@ static void warn_if_hidden(void *search_, const dlab_timed_fault *fault)
 }
 
 void dlab_warn_of_hidden_fault(const dlab_model *model, const void *params, const dlab_pool *pool,
-                               dlab_warnings *to)
+                               dlab_condition_cache *cache, dlab_warnings *to)
 {
-    hidden_search search = { model, { .params = params, .pool = pool, .strict = true }, to, false };
-    dlab_timed_faults_each(model, params, pool, warn_if_hidden, &search);
+    hidden_search search = {
+        model, { .params = params, .pool = pool, .strict = true, .cache = cache }, to, false
+    };
+    dlab_timed_faults_each(model, params, pool, cache, warn_if_hidden, &search);
 }
 
 void dlab_warn_of_short_run(const dlab_model *model, const void *params, const dlab_pool *pool,

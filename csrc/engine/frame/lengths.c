@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "engine/containers/text.h"
-#include "engine/frame/condition.h"
+#include "engine/frame/condition_cache.h"
 #include "engine/frame/length_warnings.h"
 #include "engine/frame/load_changes.h"
 #include "engine/frame/load_model.h"
@@ -270,6 +270,7 @@ typedef struct survey {
     const dlab_call *call;
     length_fields fields;
     dlab_ready ready;
+    dlab_condition_cache conditions;
     dlab_error *err;
 
     lengths longest;
@@ -319,16 +320,16 @@ static void derive_point(survey *s, void *row)
     const dlab_model *model = s->call->model;
     point p = { .call = s->call,
                 .fields = &s->fields,
-                .situation = { .params = s->ready.row, .pool = &s->ready.pool },
+                .situation = { .params = s->ready.row, .pool = &s->ready.pool, .cache = &s->conditions },
                 .first_begin = INFINITY,
                 .last_end = -INFINITY };
+    if (s->fields.is_length_free ? !applies(&p, s->fields.length->name) : !s->fields.is_warmup_free) return;
     if (!find_window(&p)) return;
     p.steps = STEADY_STEPS_MAX; /* for a model that does not say */
     if (model->steps != NULL && s->fields.is_length_free)
         p.steps = fmax(1, dlab_steps_with_load(model, s->ready.row, &s->ready.pool));
     p.until_max = p.until * (s->fields.is_length_free ? fmax(1, STEPS_MAX / p.steps) : 1);
-    dlab_timed_faults_each(model, s->ready.row, &s->ready.pool, note_fault, &p);
-    if (s->fields.is_length_free ? !applies(&p, s->fields.length->name) : !s->fields.is_warmup_free) return;
+    dlab_timed_faults_each(model, s->ready.row, &s->ready.pool, &s->conditions, note_fault, &p);
 
     const window w = choose_window(&p);
     const lengths given = { in_units(&p, p.from), in_units(&p, p.until) };
@@ -415,6 +416,7 @@ int dlab_lengths_settle(const dlab_call *call, dlab_error *err)
     if (call->row_count == 0) return DLAB_OK;
     survey s = { .call = call,
                  .fields = find_length_fields(call),
+                 .conditions = dlab_condition_cache_open(err),
                  .err = err,
                  .shortest_whole = INFINITY,
                  .warmup_max = INFINITY };
@@ -427,6 +429,7 @@ int dlab_lengths_settle(const dlab_call *call, dlab_error *err)
     }
     if (err->code == DLAB_OK) share_lengths(&s);
     dlab_ready_close(&s.ready);
+    dlab_condition_cache_close(&s.conditions);
     if (s.is_capped && call->capped != NULL) *call->capped = s.fields.length->name;
     return err->code;
 }

@@ -6,7 +6,6 @@
 #include <distlab/faults.h>
 #include <distlab/workload.h>
 
-#include "engine/frame/condition.h"
 #include "engine/frame/load_changes.h"
 #include "engine/frame/load_model.h"
 
@@ -28,9 +27,7 @@ static bool holds(const walk *w, const char *when)
 
 static bool applies(const walk *w, const char *parameter)
 {
-    dlab_condition condition;
-    return dlab_condition_open(&condition, w->model, parameter, NULL) == DLAB_OK &&
-           dlab_condition_holds(&condition, 0, &w->situation);
+    return dlab_parameter_applies(w->model, &w->situation, parameter);
 }
 
 static double mean_of(const dlab_distribution *time, const dlab_pool *pool)
@@ -104,9 +101,10 @@ static void visit_profile(const walk *w)
 }
 
 void dlab_timed_faults_each(const dlab_model *model, const void *params, const dlab_pool *pool,
+                            dlab_condition_cache *cache,
                             void (*visit)(void *arg, const dlab_timed_fault *fault), void *arg)
 {
-    const walk w = { model, { .params = params, .pool = pool, .strict = true }, visit, arg };
+    const walk w = { model, { .params = params, .pool = pool, .strict = true, .cache = cache }, visit, arg };
     visit_plan(&w);
     visit_profile(&w);
     for (const dlab_fault_time *row = model->fault_times; row != NULL && row->time != NULL; row++)

@@ -4,6 +4,8 @@
 #define DISTLAB_FRAME_TIMED_FAULTS_H
 #include <distlab/model.h>
 
+#include "engine/frame/condition_cache.h"
+
 typedef struct dlab_timed_fault {
     const char *parameter; /* that gives its time */
     int row;               /* in that parameter's plan; -1: it is no plan */
@@ -15,8 +17,9 @@ typedef struct dlab_timed_fault {
 } dlab_timed_fault;
 
 /* Call `visit` for each such fault of a prepared row. Faults that were added by hand are there to be watched
- * in a scene, and are left out. */
+ * in a scene, and are left out. `cache` may be NULL. */
 void dlab_timed_faults_each(const dlab_model *model, const void *params, const dlab_pool *pool,
+                            dlab_condition_cache *cache,
                             void (*visit)(void *arg, const dlab_timed_fault *fault), void *arg);
 
 /* Fail unless `fault_times` names parameters of the right types, and all conditions can be parsed. */

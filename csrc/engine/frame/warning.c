@@ -93,7 +93,8 @@ static void make_subject_unique(void *arg, const dlab_warning *given)
     seen->to->take(seen->to->arg, &warning);
 }
 
-void dlab_own_warnings(const dlab_model *model, const void *params, const dlab_pool *pool, dlab_warnings *to)
+void dlab_own_warnings(const dlab_model *model, const void *params, const dlab_pool *pool,
+                       dlab_condition_cache *cache, dlab_warnings *to)
 {
     subject_list seen; /* not cleared as a whole, because that would take longer than most models do */
     seen.to = to;
@@ -105,7 +106,7 @@ void dlab_own_warnings(const dlab_model *model, const void *params, const dlab_p
         char text[DLAB_ERROR_TEXT] = "";
         if (model->warn(params, pool, text, sizeof text)) dlab_warn(&unique, "%.*s", (int)sizeof text, text);
     }
-    dlab_warn_of_hidden_fault(model, params, pool, &unique);
+    dlab_warn_of_hidden_fault(model, params, pool, cache, &unique);
     if (!seen.has_unsettled) dlab_warn_of_short_run(model, params, pool, &unique);
     dlab_guarantees_warn(model, params, pool, &unique);
 }
@@ -126,7 +127,7 @@ void dlab_model_warnings(const dlab_model *model, const dlab_layout *params, con
 {
     const dlab_situation situation = { .params = row, .pool = pool, .expects_triggers = true };
     dlab_condition condition;
-    dlab_own_warnings(model, row, pool, to);
+    dlab_own_warnings(model, row, pool, NULL, to);
     for (int k = 0; k < params->count; k++) {
         const dlab_field *field = &params->fields[k];
         if (dlab_field_is_default(field, row) || !dlab_value_is_on(field, row, pool)) continue;

@@ -3,7 +3,7 @@
 #define DISTLAB_FRAME_WARNING_H
 #include <distlab/setup.h>
 
-#include "engine/frame/condition.h"
+#include "engine/frame/condition_cache.h"
 
 /* Each warning is handed to `take`, and is valid during that call. */
 struct dlab_warnings {
@@ -12,8 +12,10 @@ struct dlab_warnings {
 };
 
 /* What the descriptor says, about the models inside this one and its own parameters; then the faults within
- * the warm-up, and the void guarantees. A subject that recurs with the same code gets "#2" and so on. */
-void dlab_own_warnings(const dlab_model *model, const void *params, const dlab_pool *pool, dlab_warnings *to);
+ * the warm-up, and the void guarantees. A subject that recurs with the same code gets "#2" and so on.
+ * `cache` may be NULL. */
+void dlab_own_warnings(const dlab_model *model, const void *params, const dlab_pool *pool,
+                       dlab_condition_cache *cache, dlab_warnings *to);
 
 /* Those, then the idle parameters of a prepared row; see mechanisms.h. */
 void dlab_model_warnings(const dlab_model *model, const dlab_layout *params, const void *row,

@@ -1,0 +1,23 @@
+/* Whether a parameter applies, for callers that ask this about many rows. Parsing a condition takes longer
+ * than a short run, so a cache keeps those that were parsed. */
+#ifndef DISTLAB_FRAME_CONDITION_CACHE_H
+#define DISTLAB_FRAME_CONDITION_CACHE_H
+#include <distlab/memory.h>
+
+#include "engine/frame/condition.h"
+
+typedef struct dlab_condition_cache {
+    dlab_memory memory;
+    dlab_buffer entries;
+    dlab_error *err;
+} dlab_condition_cache;
+
+/* An empty cache, which reports a lack of memory to `err`. */
+dlab_condition_cache dlab_condition_cache_open(dlab_error *err);
+
+void dlab_condition_cache_close(dlab_condition_cache *cache);
+
+/* Does the condition of this parameter hold? It is parsed anew unless the situation has a cache. */
+bool dlab_parameter_applies(const dlab_model *model, const dlab_situation *situation, const char *name);
+
+#endif
