@@ -6,6 +6,7 @@ from accessibility import overhang, pretend, serious
 
 SCREENS = {"light at 1200 px": (1200, False), "dark at 390 px": (390, True)}
 # Scenes and panels mount after the page has loaded, and bring folds of their own.
+# A panel simulates again when its code is unfolded, and is faded until it has the answer.
 UNFOLD = """const done = arguments[0];
 const frame = () => new Promise(requestAnimationFrame);
 const all = (root) => [...root.querySelectorAll("*")].flatMap((one) =>
@@ -16,6 +17,8 @@ const all = (root) => [...root.querySelectorAll("*")].flatMap((one) =>
   while (hosts.some((host) => !host.shadowRoot?.firstChild)) await frame();
   for (const one of all(document)) if (one.matches("details:not([name])")) one.open = true;
   for (let k = 0; k < 3; k++) await frame();
+  const isFaded = (one) => one.matches("[data-busy][data-outdated]");
+  while (all(document).some(isFaded)) await new Promise((wake) => setTimeout(wake, 100));
 })().then(done);"""
 FOCUSED = """let at = document.activeElement;
 while (at.shadowRoot?.activeElement) at = at.shadowRoot.activeElement;
