@@ -25,13 +25,15 @@ LACKING = re.compile(
     r"lacks multiprocessing\.synchronize|"
     r"No module named '(fcntl|resource|pwd|termios|quickjs)'|module '(os|signal)' has no attribute"
 )
+# The limit that docs/reference/testbed.md states for a page.
+TOO_MANY_SHARDS = re.compile(r"only 300 groups of \S+ fit the stack")
 
 
 def lacking(error: BaseException | None) -> str:
     """What the browser lacks, if that is the reason for this error."""
     if error is None:
         return ""
-    if isinstance(error, browser.NotInBrowser):
+    if isinstance(error, browser.NotInBrowser) or TOO_MANY_SHARDS.search(str(error)):
         return "a desktop"
     if LACKING.search(str(error)):
         frames = traceback.walk_tb(error.__traceback__)
