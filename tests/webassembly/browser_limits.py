@@ -2,7 +2,7 @@
 
 Every test is tried. A failure counts as skipped if the test has met a library that the folder of Pyodide
 lacks, if distlab says that the call cannot work in a browser, or if the test itself wants a thread,
-a process, a signal or an event loop. If distlab wants one of these, or QuickJS, the test fails.
+a process, a signal, a port or an event loop. If distlab wants one of these, or QuickJS, the test fails.
 
 The mark `desktop` is for the rest: the advice to use pip, an endless loop that a thread must end, or nesting
 so deep that Python's own parsers overflow the stack of JavaScript, which ends Pyodide.
@@ -11,6 +11,7 @@ so deep that Python's own parsers overflow the stack of JavaScript, which ends P
 import asyncio
 import concurrent.futures
 import re
+import socket
 import sys
 import traceback
 from collections.abc import Coroutine, Generator
@@ -77,6 +78,11 @@ def _no_second_loop(main: Coroutine, **_: object) -> None:
     pytest.skip("needs an event loop of its own")
 
 
+def _no_server(*_: object) -> None:
+    """Replaces socket.listen, which ends Pyodide."""
+    pytest.skip("needs an operating system")
+
+
 def _refused(error: OSError, text: str) -> None:
     OSError.__init__(error, text)
     _met.append("a desktop")
@@ -86,6 +92,7 @@ def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line("markers", "timeout: has no effect, because it needs signals")
     concurrent.futures.ThreadPoolExecutor.__init__ = _no_pool
     asyncio.run = _no_second_loop
+    socket.socket.listen = _no_server
     browser.NotInBrowser.__init__ = _refused
     sys.meta_path.append(_Missing)
 
