@@ -47,6 +47,7 @@ static inline dlab_listed_word dlab_next_word(dlab_listed_word word)
 
 static inline bool dlab_word_is(dlab_listed_word word, const char *name)
 {
+    if (word.length > 0 && word.text[0] != name[0]) return false; /* spares most calls of strncmp */
     return strncmp(word.text, name, word.length) == 0 && name[word.length] == '\0';
 }
 

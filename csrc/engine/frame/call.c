@@ -15,7 +15,7 @@ void dlab_mark_chosen(bool *chosen, const dlab_model *model, const dlab_layout *
     const char *own_name = dlab_own_parameter(model, name);
     const dlab_listed_word parameter = { own_name, strcspn(own_name, ".") };
     for (int k = 0; k < params->count; k++)
-        if (params->names[k][0] == own_name[0] && dlab_word_is(parameter, params->names[k])) chosen[k] = true;
+        if (dlab_word_is(parameter, params->names[k])) chosen[k] = true;
 }
 
 bool dlab_call_has_chosen(const dlab_call *call, const char *name)

@@ -17,7 +17,15 @@ dlab_condition_cache dlab_condition_cache_open(dlab_error *err);
 
 void dlab_condition_cache_close(dlab_condition_cache *cache);
 
-/* Does the condition of this parameter hold? It is parsed anew unless the situation has a cache. */
-bool dlab_parameter_applies(const dlab_model *model, const dlab_situation *situation, const char *name);
+/* Does a condition about the parameter `name` hold? It is `text`, a string of the model's descriptor, or the
+ * parameter's own if that is NULL. It is parsed anew unless the situation has a cache. */
+bool dlab_cached_condition_holds(const dlab_model *model, const dlab_situation *situation, const char *name,
+                                 const char *text);
+
+static inline bool dlab_parameter_applies(const dlab_model *model, const dlab_situation *situation,
+                                          const char *name)
+{
+    return dlab_cached_condition_holds(model, situation, name, NULL);
+}
 
 #endif

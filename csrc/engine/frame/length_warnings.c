@@ -69,7 +69,7 @@ void dlab_warn_of_hidden_fault(const dlab_model *model, const void *params, cons
     hidden_search search = {
         model, { .params = params, .pool = pool, .strict = true, .cache = cache }, to, false
     };
-    dlab_timed_faults_each(model, params, pool, cache, warn_if_hidden, &search);
+    dlab_timed_faults_each(model, &search.situation, warn_if_hidden, &search);
 }
 
 void dlab_warn_of_short_run(const dlab_model *model, const void *params, const dlab_pool *pool,

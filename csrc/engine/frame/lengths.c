@@ -329,7 +329,7 @@ static void derive_point(survey *s, void *row)
     if (model->steps != NULL && s->fields.is_length_free)
         p.steps = fmax(1, dlab_steps_with_load(model, s->ready.row, &s->ready.pool));
     p.until_max = p.until * (s->fields.is_length_free ? fmax(1, STEPS_MAX / p.steps) : 1);
-    dlab_timed_faults_each(model, s->ready.row, &s->ready.pool, &s->conditions, note_fault, &p);
+    dlab_timed_faults_each(model, &p.situation, note_fault, &p);
 
     const window w = choose_window(&p);
     const lengths given = { in_units(&p, p.from), in_units(&p, p.until) };

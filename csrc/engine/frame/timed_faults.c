@@ -17,14 +17,6 @@ typedef struct walk {
     void *arg;
 } walk;
 
-static bool holds(const walk *w, const char *when)
-{
-    dlab_condition condition;
-    return when == NULL ||
-           (dlab_condition_open_text(&condition, w->model, "a fault", when, NULL) == DLAB_OK &&
-            dlab_condition_holds(&condition, 0, &w->situation));
-}
-
 static bool applies(const walk *w, const char *parameter)
 {
     return dlab_parameter_applies(w->model, &w->situation, parameter);
@@ -74,7 +66,9 @@ static void visit_plan(const walk *w)
 static void visit_parameter(const walk *w, const dlab_fault_time *row)
 {
     const double time = value_of(w, row->time, -1);
-    if (time < 0 || isinf(time) || !applies(w, row->time) || !holds(w, row->when)) return;
+    if (time < 0 || isinf(time) || !applies(w, row->time)) return;
+    if (row->when != NULL && !dlab_cached_condition_holds(w->model, &w->situation, row->time, row->when))
+        return;
     const dlab_timed_fault fault = { .parameter = row->time,
                                      .row = -1,
                                      .time = time,
@@ -100,11 +94,11 @@ static void visit_profile(const walk *w)
     w->visit(w->arg, &fault);
 }
 
-void dlab_timed_faults_each(const dlab_model *model, const void *params, const dlab_pool *pool,
-                            dlab_condition_cache *cache,
+void dlab_timed_faults_each(const dlab_model *model, const dlab_situation *situation,
                             void (*visit)(void *arg, const dlab_timed_fault *fault), void *arg)
 {
-    const walk w = { model, { .params = params, .pool = pool, .strict = true, .cache = cache }, visit, arg };
+    walk w = { model, *situation, visit, arg };
+    w.situation.strict = true;
     visit_plan(&w);
     visit_profile(&w);
     for (const dlab_fault_time *row = model->fault_times; row != NULL && row->time != NULL; row++)

@@ -17,9 +17,8 @@ typedef struct dlab_timed_fault {
 } dlab_timed_fault;
 
 /* Call `visit` for each such fault of a prepared row. Faults that were added by hand are there to be watched
- * in a scene, and are left out. `cache` may be NULL. */
-void dlab_timed_faults_each(const dlab_model *model, const void *params, const dlab_pool *pool,
-                            dlab_condition_cache *cache,
+ * in a scene, and are left out. So are those whose condition depends on something that is not known yet. */
+void dlab_timed_faults_each(const dlab_model *model, const dlab_situation *situation,
                             void (*visit)(void *arg, const dlab_timed_fault *fault), void *arg);
 
 /* Fail unless `fault_times` names parameters of the right types, and all conditions can be parsed. */
