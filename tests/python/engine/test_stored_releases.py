@@ -31,7 +31,7 @@ import make
 from test_stored import lost
 
 # Of the two releases with the number 0.1.0, this is the second. test_stored.py has the files of the first.
-RELEASES = ["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0"]
+RELEASES = ["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0"]
 # Numbers that are computed when a pickle is printed, and by another method today: limits, and rounded times.
 COMPUTED_ANEW = {
     ("0.1.0", "kafka"): {"0.16"},
@@ -62,7 +62,10 @@ def stored(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 def read_expected(folder: Path, part: str) -> dict[str, Any]:
     """Return what the release read from the files of a part."""
-    expected = json.loads((folder / "expected.json").read_text().replace("client_rate", "client_pace"))
+    text = (folder / "expected.json").read_text()
+    if RELEASES.index(folder.name) < RELEASES.index("0.6.0"):
+        text = text.replace("client_rate", "client_pace")
+    expected = json.loads(text)
     chosen = {name: content for name, content in expected.items() if name.startswith(f"{part}/")}
     assert chosen
     return chosen
@@ -168,7 +171,7 @@ def test_a_design_of_0_5_0_still_has_the_defaults_of_the_test_bed(stored: Path) 
     assert run.replay().fingerprint == run.fingerprint
 
 
-@each_release
+@pytest.mark.parametrize("release", [release for release in RELEASES if release != RELEASE])
 def test_a_pickled_study_opens_after_defaults_have_changed(
     stored: Path, release: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
