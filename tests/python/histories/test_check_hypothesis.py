@@ -2,6 +2,7 @@
 every refusal names a line; what is written is read back."""
 
 import json
+import math
 import re
 
 import pytest
@@ -9,7 +10,7 @@ import pytest
 import distlab as dl
 
 hypothesis = pytest.importorskip("hypothesis")
-from hypothesis import given, settings
+from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
 BASE = dl.generate_history("cas_register", ops=12, clients=3, keys=2, values=3, crash_rate=0.2, seed=4)
@@ -93,16 +94,22 @@ def same(a, b):
     return type(a) is type(b) and (repr(a) == repr(b))
 
 
+def as_taken(value):
+    """NaN is a missing value, as in the records of a DataFrame. In a list it stays."""
+    return None if isinstance(value, float) and math.isnan(value) else value
+
+
 @few
 @given(st.lists(st.tuples(values, values, values), max_size=4))
+@example([(math.nan, [math.nan], math.nan)])
 def test_any_value_survives_every_form(rows):
     events = []
     for k, (key, argument, result) in enumerate(rows):
         events.append({"process": k, "type": "invoke", "f": "write", "key": key, "value": argument})
         events.append({"process": k, "type": "ok", "f": "write", "key": key, "value": result})
     history = dl.History.from_events(events)
-    for (key, argument, result), op in zip(rows, history, strict=True):
-        assert same(op.key, key) and same(op.argument, argument) and same(op.result, result)
+    for row, op in zip(rows, history, strict=True):
+        assert same([op.key, op.argument, op.result], list(map(as_taken, row)))
     for form in ("edn", "jsonl"):
         again = READ[form](getattr(history, f"to_{form}")())
         for a, b in zip(history, again, strict=True):
