@@ -4,8 +4,9 @@ Every test is tried. A failure counts as skipped if the test has met a library t
 lacks, if distlab says that the call cannot work in a browser, or if the test itself wants a thread,
 a process, a signal, a port or an event loop. If distlab wants one of these, or QuickJS, the test fails.
 
-The mark `desktop` is for the rest: the advice to use pip, an endless loop that a thread must end, or nesting
-so deep that Python's own parsers overflow the stack of JavaScript, which ends Pyodide.
+The mark `desktop` is for the rest: the advice to use pip, a run in the background or in a worker, an endless
+loop that a thread must end, or nesting so deep that Python's own parsers overflow the stack of JavaScript,
+which ends Pyodide.
 """
 
 import asyncio
@@ -59,7 +60,11 @@ class _Missing:
 
 
 def _skip(report: pytest.TestReport | pytest.CollectReport, call: pytest.CallInfo | None) -> None:
-    if report.failed and call and call.excinfo and (what := lacking(call.excinfo.value) or "".join(_met[:1])):
+    if not (report.failed and call and call.excinfo):
+        return
+    error = call.excinfo.value
+    # The reason stays with the error, because a shared fixture raises it again for each later test.
+    if what := vars(error).setdefault("lacking", lacking(error) or "".join(_met[:1])):
         report.outcome, report.longrepr = "skipped", (report.fspath, 0, f"needs {what}")
 
 

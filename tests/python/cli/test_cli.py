@@ -309,7 +309,12 @@ def test_config_names_what_is_there(inside):
 def test_doctor_is_content(inside):
     code, out, _ = inside("doctor")
     assert code == 0, out
-    assert "check known stream: ok" in out and "check theory: ok" in out and "cores" in out and "numpy" in out
+    assert "check known stream: ok" in out and "check theory: ok" in out and "cores" in out
+
+
+@pytest.mark.desktop
+def test_doctor_lists_the_libraries(inside):
+    assert "numpy" in inside("doctor")[1]
 
 
 def test_doctor_notices_a_wrong_stream(inside, monkeypatch):

@@ -195,6 +195,7 @@ def test_an_edit_just_before_the_answer_is_followed(cell, hooks, monkeypatch):
         assert float(shown(explorer)["rows"]["now"][0][0]["mean"]) >= 100
 
 
+@pytest.mark.desktop
 def test_a_quick_function_takes_one_task_for_each_worker(cell, monkeypatch):
     tasks, submit = [], processes.Workers.submit
     monkeypatch.setattr(executor, "LEAST_SECONDS", 60)  # however busy the machine is
@@ -205,6 +206,7 @@ def test_a_quick_function_takes_one_task_for_each_worker(cell, monkeypatch):
     assert len(tasks) == 2
 
 
+@pytest.mark.desktop
 def test_a_change_during_short_runs_keeps_the_workers(cell):
     with exploring(cell, cell.noisy, size=[1, 2, 5], **SMALL | {"reps": 20}) as explorer:
         first = explorer.result.array["process"][-1, -1]
@@ -221,6 +223,7 @@ def test_an_interrupt_of_the_wait_stops_the_run(cell):
         assert shown(explorer)["error"] == "Stopped."
 
 
+@pytest.mark.desktop
 @pytest.mark.parametrize("name", ["noisy", "tied", "logging"])
 def test_cells_keep_their_random_numbers_and_any_run_stops(cell, name, capsys):
     """No worker may run `tied`, which looks its helper up by name, or `logging`, which changes a list."""
@@ -250,6 +253,7 @@ def test_cells_keep_their_random_numbers_and_any_run_stops(cell, name, capsys):
         assert "about to fail" in capsys.readouterr().out
 
 
+@pytest.mark.desktop
 def test_a_cell_pauses_a_function_that_shares_its_process(cell, hooks):
     with exploring(cell, cell.tied, size=[1, 2], **SMALL) as explorer:
         send(explorer, set={"size": "1"})
